@@ -37,6 +37,37 @@ module ZabDisks {
     reveal Kept;
   }
 
+  lemma KeptUpTo(t: Tree, to: int, u: int)
+    requires to <= u
+    ensures forall z, e: nat {:trigger Kept(t, z, e, u)} | Kept(t, z, e, u) :: Kept(t, z, e, to)
+  {
+    reveal Kept;
+  }
+
+  // A disk may change in any way that keeps what all leaders since its current epoch have.
+  lemma Rewriting(f: Facts, n: nat, copy: Copy, floor: nat) returns (g: Facts)
+    requires Holds(f) && n < |f.nodes| && f.nodes[n].floor <= floor && On(f.tree, copy.last, copy.source)
+    requires f.nodes[n].copy.current <= copy.current <= copy.source <= floor
+    requires copy.current == f.nodes[n].copy.current || IsSound(f.tree, copy, floor)
+    requires var c := f.nodes[n].copy;
+             forall z | Kept(f.tree, z, c.current, floor) && Leads(f.tree, z, c.last) :: AtMost(z, copy.last)
+    ensures g == WithNode(f, n, f.nodes[n].(copy := copy, floor := floor)) && Holds(g)
+  {
+    var t, c := f.tree, f.nodes[n].copy;
+    g := WithNode(f, n, f.nodes[n].(copy := copy, floor := floor));
+    Know(f, OfNode(n));
+    KeptUpTo(t, f.nodes[n].floor, floor);
+    forall z, k: nat {:trigger Kept(t, z, k, floor)} | k <= c.current && Kept(t, z, k, floor) && AtMost(z, c.last)
+      ensures AtMost(z, copy.last)
+    {
+      KeptWithin(t, z, k, floor, k, c.source);
+      KeptWithin(t, z, k, floor, c.current, floor);
+      Matching(t, z, c.last, Tip(t, c.source));
+    }
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
+  }
+
   function Copied(node: Node, current: nat, e: nat, last: Zxid): Node {
     node.(copy := Copy(current, e, last), floor := if node.floor < e then e else node.floor)
   }
@@ -48,19 +79,63 @@ module ZabDisks {
     requires current == f.nodes[n].copy.current || (current == e && AtMost(Initial(f.tree, e), last))
     ensures g == WithNode(f, n, Copied(f.nodes[n], current, e, last)) && Holds(g)
   {
-    var t, c := f.tree, f.nodes[n].copy;
-    g := WithNode(f, n, Copied(f.nodes[n], current, e, last));
+    var t, c, floor := f.tree, f.nodes[n].copy, Copied(f.nodes[n], current, e, last).floor;
     Know(f, OfNode(n));
-    forall z, k: nat {:trigger Kept(t, z, k, e)} | k <= c.source && Kept(t, z, k, e)
-      ensures Kept(t, z, k, c.source) && (AtMost(z, c.last) ==> AtMost(z, last))
-    {
-      KeptWithin(t, z, k, e, k, c.source);
-      KeptWithin(t, z, k, e, k, e);
-      Matching(t, z, c.last, Tip(t, c.source));
+    forall z | Kept(t, z, c.current, floor) && Leads(t, z, c.last) ensures AtMost(z, last) {
+      KeptWithin(t, z, c.current, floor, e, e);
       reveal Spares;
     }
-    QuorumsStay(f, g);
-    forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
+    g := Rewriting(f, n, Copy(current, e, last), floor);
+  }
+
+  // A more recent history has each transaction of another that all leaders since the other's current epoch have.
+  lemma MoreRecentHas(f: Facts, c: Campaign, copy: Copy, z: Zxid)
+    requires Holds(f) && c in f.sources && NoMoreRecent(copy.current, copy.last, c.current, c.last)
+    requires copy.current in f.tree && Kept(f.tree, z, copy.current, c.epoch - 1) && AtMost(z, copy.last)
+    ensures Leads(f.tree, z, c.last)
+  {
+    var t, source := f.tree, f.sources[c];
+    Know(f, OfCampaign(c));
+    KeptWithin(t, z, copy.current, c.epoch - 1, copy.current, source);
+    KeptWithin(t, z, copy.current, c.epoch - 1, c.current, c.epoch - 1);
+    OnBranch(t, z, copy.current);
+    OnBranch(t, z, c.current);
+    Matching(t, z, c.last, Tip(t, source));
+  }
+
+  datatype Recency = Recency(current: nat, last: Zxid)
+
+  // Whether a history becomes a part of the more recent one of c, and keeps all that the two share.
+  ghost predicate Nears(t: Tree, c: Campaign, from: Recency, to: Recency) {
+    && NoMoreRecent(from.current, from.last, c.current, c.last) && Exists(t, from.last) && Leads(t, to.last, c.last)
+    && (to.current == from.current || to == Recency(c.current, c.last))
+    && forall x | Leads(t, x, from.last) && Leads(t, x, c.last) :: AtMost(x, to.last)
+  }
+
+  opaque ghost predicate CatchesUp(f: Facts, e: nat, from: Recency, to: Recency)
+    ensures CatchesUp(f, e, from, to) ==> Exists(f.tree, to.last)
+  {
+    exists c {:trigger Nears(f.tree, c, from, to)} :: c in f.sources && c.epoch == e && Nears(f.tree, c, from, to)
+  }
+
+  // A disk copies from a server that has promised e. That may take it back to an earlier branch.
+  lemma CatchUpLosesNothing(f: Facts, n: nat, e: nat, to: Recency) returns (g: Facts, source: nat)
+    requires Holds(f) && n < |f.nodes| && f.nodes[n].floor <= e
+    requires CatchesUp(f, e, Recency(f.nodes[n].copy.current, f.nodes[n].copy.last), to)
+    ensures g == WithNode(f, n, f.nodes[n].(copy := Copy(to.current, source, to.last), floor := e)) && Holds(g)
+  {
+    var t, own := f.tree, f.nodes[n].copy;
+    reveal CatchesUp;
+    var c :| c in f.sources && c.epoch == e && Nears(t, c, Recency(own.current, own.last), to);
+    source := f.sources[c];
+    Know(f, OfNode(n));
+    Know(f, OfCampaign(c));
+    KeptUpTo(t, c.epoch - 1, e);
+    Matching(t, to.last, c.last, Tip(t, source));
+    forall z | Kept(t, z, own.current, e) && Leads(t, z, own.last) ensures AtMost(z, to.last) {
+      MoreRecentHas(f, c, own, z);
+    }
+    g := Rewriting(f, n, Copy(to.current, source, to.last), e);
   }
 
   // A voter acknowledges all that is on its disk.
@@ -106,6 +181,7 @@ module ZabDisks {
   {
     g := f.(sources := f.sources[c := f.nodes[n].copy.source]);
     Know(f, OfNode(n));
+    KeptUpTo(f.tree, f.nodes[n].floor, c.epoch - 1);
     QuorumsStay(f, g);
     forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
   }
@@ -120,16 +196,13 @@ module ZabDisks {
     requires Holds(f) && a in f.acks && MayPromise(f, a.from, c)
     ensures Covers(f.tree, c, a)
   {
-    var t, z, source := f.tree, a.zxid, f.sources[c];
+    var t, z, node := f.tree, a.zxid, f.nodes[a.from];
     Know(f, OfAck(a));
     Know(f, OfNode(a.from));
-    Know(f, OfCampaign(c));
     if Kept(t, z, a.epoch, c.epoch - 1) {
-      KeptWithin(t, z, a.epoch, c.epoch - 1, a.epoch, f.nodes[a.from].copy.source);
-      KeptWithin(t, z, a.epoch, c.epoch - 1, c.current, source);
-      OnBranch(t, z, a.epoch);
-      OnBranch(t, z, c.current);
-      Matching(t, z, c.last, Tip(t, source));
+      KeptWithin(t, z, a.epoch, c.epoch - 1, a.epoch, node.floor);
+      KeptWithin(t, z, a.epoch, c.epoch - 1, node.copy.current, c.epoch - 1);
+      MoreRecentHas(f, c, node.copy, z);
     }
   }
 
@@ -140,6 +213,7 @@ module ZabDisks {
     ensures Holds(g)
   {
     g := WithNode(f, n, f.nodes[n].(floor := c.epoch, counted := true)).(promises := f.promises + {Promised(n, c)});
+    KeptUpTo(f.tree, f.nodes[n].floor, c.epoch);
     QuorumsStay(f, g);
     forall topic ensures HoldsFor(g, topic) {
       Know(f, topic);
@@ -312,11 +386,22 @@ module ZabDisks {
     && (forall n: nat, e: nat, z {:trigger Vouches(g, n, e, z)} :: Vouches(f, n, e, z) ==> Vouches(g, n, e, z))
     && (forall stale, e: nat, z {:trigger HasRecovered(g, stale, e, z)} ::
           HasRecovered(f, stale, e, z) ==> HasRecovered(g, stale, e, z))
+    && (forall e: nat, a, b {:trigger CatchesUp(g, e, a, b)} :: CatchesUp(f, e, a, b) ==> CatchesUp(g, e, a, b))
   }
 
   ghost predicate Adds(f: Facts, g: Facts) {
     && Extends(f.tree, g.tree) && f.promises <= g.promises && f.sources.Keys <= g.sources.Keys
     && AllInherit(f.tree) && |f.nodes| == |g.nodes| && f.acks <= g.acks
+  }
+
+  lemma CatchUpLasts(f: Facts, g: Facts, e: nat, from: Recency, to: Recency)
+    requires Adds(f, g) && CatchesUp(f, e, from, to)
+    ensures CatchesUp(g, e, from, to)
+  {
+    reveal CatchesUp;
+    var c :| c in f.sources && c.epoch == e && Nears(f.tree, c, from, to);
+    GrowthPreserves(f.tree, g.tree);
+    assert Nears(g.tree, c, from, to);
   }
 
   lemma FactsLast(f: Facts, g: Facts)
@@ -330,6 +415,7 @@ module ZabDisks {
     reveal Names, Carries;
     forall n: nat, e: nat, z | Vouches(f, n, e, z) ensures Vouches(g, n, e, z) { reveal Vouches; }
     forall stale, e: nat, z | HasRecovered(f, stale, e, z) ensures HasRecovered(g, stale, e, z) { reveal HasRecovered; }
+    forall e: nat, a, b | CatchesUp(f, e, a, b) ensures CatchesUp(g, e, a, b) { CatchUpLasts(f, g, e, a, b); }
     QuorumsStay(f, g);
     GrowthPreserves(f.tree, g.tree);
   }

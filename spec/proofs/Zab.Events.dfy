@@ -102,7 +102,7 @@ module ZabEvents {
   lemma FirstWrite(f: Facts, stale: set<Zxid>, h: Host, w: Write, isClear: bool)
     requires IsTree(f.tree) && KnowsDisk(f, stale, h) && h.pending != [] && w == h.pending[0]
     requires IsClear(h) ==> isClear
-    ensures IsJust(f, stale, IsClear(h), h.disk, w)
+    ensures IsSafe(f, stale, IsClear(h), h.disk, w)
     ensures h.server.mayPromise && Copies(w) ==> h.disk.accepted < h.server.written.accepted
     ensures Chain(f, stale, isClear, Apply(h.disk, w), h.pending[1..], h.server.written, h.server.mayPromise)
   {
@@ -135,7 +135,8 @@ module ZabEvents {
     FirstWrite(f, Stale(g, n), h, w, true);
     WriteDescribes(f.tree, h.disk, w);
     Know(f, OfNode(n));
-    if Copies(w) { f := Copying(f, n, disk.current, disk.accepted, disk.history.last); }
+    if IsDonated(f, h.disk, w) { var source; f, source := CatchUpLosesNothing(f, n, disk.accepted, RecencyOf(disk)); }
+    else if Copies(w) { f := Copying(f, n, disk.current, disk.accepted, disk.history.last); }
     else if w.GainVote? && (h.disk.votes || IsClear(h)) { f := Founding(f, n); }
     else if w.GainVote? { f := Regaining(f, n); }
     g2 := g.(f := f);
@@ -218,7 +219,7 @@ module ZabEvents {
   }
 
   // Needs RemembersWrites, AwaitsDisk, RemembersPromise, RemembersDeliveries.
-  // Needs RemembersLinks, FollowsWhatCame, CountsWhatCame, RemembersMembers.
+  // Needs RemembersLinks, FollowsWhatCame, CountsWhatCame, RemembersMembers, RemembersDonor.
   lemma OnBecome(g: Ghost, h: Host, e: Event)
     requires May(g, h, e) && e.Become?
     ensures Keeps(g, h, e, g, Then(h, e))
@@ -278,7 +279,7 @@ module ZabEvents {
 
   lemma Issuing(f: Facts, stale: set<Zxid>, h: Host, w: Write)
     requires Holds(f) && IsShaped(h.server) && KnowsDisk(f, stale, h)
-    requires IsJust(f, stale, IsClear(h), h.server.written, w) && (Copies(w) ==> !h.server.role.Looking?)
+    requires IsSafe(f, stale, IsClear(h), h.server.written, w) && (Copies(w) ==> !h.server.role.Looking?)
     ensures KnowsDisk(f, stale, Then(h, Persist(w)))
     ensures ChangesHistory(w) ==> Last(Issue(h.server, w)) == w.zxid
   {
@@ -326,6 +327,7 @@ module ZabEvents {
   // Needs EntersAccepted, EntersAfterHistory.
   lemma OnEnter(g: Ghost, h: Host, e: Event)
     requires May(g, h, e) && e.Persist? && e.write.EnterEpoch? && (h.server.role.Leader? ==> HasBegun(h.server))
+    requires !h.server.role.CatchingUp?
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     assert IsBranch(g.f.tree, e.write.epoch);
@@ -349,6 +351,7 @@ module ZabEvents {
   // Needs CopiesLeader.
   lemma OnCopy(g: Ghost, h: Host, e: Event)
     requires May(g, h, e) && e.Persist? && ChangesHistory(e.write) && !h.server.role.Leader?
+    requires !h.server.role.CatchingUp?
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     var s := h.server;
@@ -358,6 +361,31 @@ module ZabEvents {
       reveal Spares;
     }
     Issuing(g.f, Stale(g, s.self), h, e.write);
+  }
+
+  // Needs CatchesUpForwards, AdoptsEpochLast, CutsAtCommonPoint, KeepsDelivered.
+  // Needs CopiesDonor, CopiesWithoutGap, CopiesLaterSnapshot.
+  lemma CopyIsDonated(g: Ghost, stale: set<Zxid>, h: Host, w: Write)
+    requires Holds(g.f) && KnowsRole(g, stale, h) && Describes(g.f.tree, h.server.written.history)
+    requires h.server.role.CatchingUp? && Copies(w) && JudgeCatchUp(h.server, w) == Allowed
+    requires AtMost(h.server.delivered, Last(h.server))
+    ensures IsDonated(g.f, h.server.written, w) && (ChangesHistory(w) ==> AtMost(h.server.delivered, w.zxid))
+  {
+    var d, r, t := h.server.written, h.server.role, g.f.tree;
+    if w.Truncate? { CommonPoint(t, r.history, d.history, w.zxid); }
+    else if w.InstallSnapshot? { ChosenLeads(g.f, w.zxid, d.accepted, r.history.last); }
+    else if w.Append? { SuccessorIsNext(t, r.history, d.history.last, w.zxid); assert IsBranch(t, w.zxid.epoch); }
+    assert Nears(t, Campaign(r.donor, d.accepted, r.current, r.history.last), RecencyOf(d), RecencyAfter(d, w));
+    reveal CatchesUp;
+  }
+
+  lemma OnCatchUp(g: Ghost, h: Host, e: Event)
+    requires May(g, h, e) && e.Persist? && Copies(e.write) && h.server.role.CatchingUp?
+    ensures Keeps(g, h, e, g, Then(h, e))
+  {
+    hide JudgeCatchUp, IsDonated, IsJust;
+    CopyIsDonated(g, Stale(g, h.server.self), h, e.write);
+    Issuing(g.f, Stale(g, h.server.self), h, e.write);
   }
 
   // Needs ChangesFromVoters, ChangesOneAtATime.
@@ -428,11 +456,12 @@ module ZabEvents {
 
   // Needs AnswersAccepted, ReportsHistory, PromisesOnce, PromisesOnDisk, PromisesAsVoter.
   lemma OnSendAckEpoch(g: Ghost, h: Host, e: Event) returns (g2: Ghost)
-    requires Says(g, h, e) && e.message.AckEpoch?
+    requires Says(g, h, e) && e.message.AckEpoch? && !AsksForHistory(h.server, e.peer, e.message)
     ensures Keeps(g, h, e, g2, Then(h, e))
   {
     var s, f, c := h.server, g.f, g.spent[Back(LineTo(h, e.peer))].campaign;
     EndDescribes(f.tree, e.message.history, s.written.history);
+    if e.message.promised { f := Campaigning(f, s.self, CampaignOf(s)); }
     if e.message.promised && NoMoreRecent(s.written.current, Last(s), c.current, c.last) {
       f := Promising(f, s.self, c);
     }
@@ -442,23 +471,44 @@ module ZabEvents {
     reveal IsTrue;
   }
 
+  lemma OnAskForHistory(g: Ghost, h: Host, e: Event)
+    requires Says(g, h, e) && AsksForHistory(h.server, e.peer, e.message)
+    ensures Keeps(g, h, e, g, Then(h, e))
+  {
+    hide Judge, IsJust;
+    reveal IsTrue;
+  }
+
+  // Needs DonatesOwnSnapshot, DonatesOwnHistory.
+  lemma OnDonate(g: Ghost, h: Host, e: Event)
+    requires Says(g, h, e) && Donates(h.server, e.peer, e.message)
+    ensures Keeps(g, h, e, g, Then(h, e))
+  {
+    hide JudgeSend, IsJust;
+    var s, t, m := h.server, g.f.tree, e.message;
+    if m.Snap? { SnapshotNames(g.f, h, m.members); }
+    if m.Propose? { HasLeads(t, s.written.history, m.zxid); CutLists(t, s.written.roster, Last(s), m.zxid); }
+    reveal IsTrue;
+  }
+
   // Needs SynchronizesAfterPromises, TruncatesAtCommonPoint, SnapshotLosesNothing, SendsMembers.
   lemma OnSendSync(g: Ghost, h: Host, e: Event)
-    requires Says(g, h, e) && (e.message.Trunc? || e.message.Snap?)
+    requires Says(g, h, e) && (e.message.Trunc? || e.message.Snap?) && !Donates(h.server, e.peer, e.message)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     var s, z, theirs := h.server, e.message.zxid, LearnerOf(h.server, e.peer).stage.history;
     if e.message.Snap? { SnapshotNames(g.f, h, e.message.members); } else { HasLeads(g.f.tree, theirs, z); }
     assert On(g.f.tree, z, s.written.accepted) && Spares(g.f.tree, theirs.last, s.written.accepted, z) by {
-      if e.message.Trunc? { CommonPointSpares(g.f.tree, s.written.accepted, s.written.history, theirs, z); }
-      else { ChosenIsOn(g.f, z, s.written.accepted, s.written.accepted); reveal Spares; }
+      if e.message.Trunc? { CommonPoint(g.f.tree, s.written.history, theirs, z); }
+      else { ChosenIsOn(g.f, z, s.written.accepted, s.written.accepted); }
+      reveal Spares;
     }
     reveal IsTrue;
   }
 
   // Needs SendsWithoutGap, SendsChange.
   lemma OnSendPropose(g: Ghost, h: Host, e: Event)
-    requires Says(g, h, e) && e.message.Propose?
+    requires Says(g, h, e) && e.message.Propose? && !Donates(h.server, e.peer, e.message)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     SuccessorIsNext(g.f.tree, h.server.written.history, LearnerOf(h.server, e.peer).stage.zxid, e.message.zxid);
@@ -468,7 +518,7 @@ module ZabEvents {
 
   // Needs NamesWholeHistory.
   lemma OnSendNewLeader(g: Ghost, h: Host, e: Event)
-    requires Says(g, h, e) && e.message.NewLeader?
+    requires Says(g, h, e) && e.message.NewLeader? && !Donates(h.server, e.peer, e.message)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     assert IsBranch(g.f.tree, h.server.written.accepted);
@@ -503,6 +553,8 @@ module ZabEvents {
     hide May, Keeps, Then;
     if e.peer in h.ports { CursorMoves(h.ports[e.peer].said, e.message); }
     g2 := g;
+    if AsksForHistory(h.server, e.peer, e.message) { OnAskForHistory(g, h, e); return; }
+    if Donates(h.server, e.peer, e.message) { OnDonate(g, h, e); return; }
     match e.message
     case NeverAccepted | HasVote => OnSendGreeting(g, h, e);
     case NewEpoch(_) => g2 := OnSendNewEpoch(g, h, e);
@@ -522,6 +574,7 @@ module ZabEvents {
     g2 := g;
     if e.write.AcceptEpoch? { OnAccept(g, h, e); }
     else if e.write.GainVote? { OnGainVote(g, h, e); }
+    else if h.server.role.CatchingUp? { OnCatchUp(g, h, e); }
     else if e.write.EnterEpoch? && h.server.role.Leader? && !HasBegun(h.server) { g2 := OnBegin(g, h, e); }
     else if e.write.EnterEpoch? { OnEnter(g, h, e); }
     else if h.server.role.Leader? { g2 := OnPropose(g, h, e); }

@@ -33,7 +33,18 @@ module ZabExample {
     w := Do(w, 1, Deliver(Zxid(2, 1)));
   }
 
-  // ---- The stages of the run
+  // In another run, the second server stands with an empty history, and copies the founder's.
+  lemma ARunCatchesUp() returns (w: World)
+    ensures IsReachable(w) && ServerOf(w, 1).role.CatchingUp? && ServerOf(w, 1).synced == Changing.(accepted := 2)
+  {
+    w := TheOtherAsks();
+    w := Pass(w, 0, Propose(Joint.at, Some(Joint)));
+    w := Store(w, 1, Append(Joint.at, Some(Joint)));
+    w := Store(w, 1, EnterEpoch(1));
+    assert IsReachable(w) by { reveal IsCalm; }
+  }
+
+  // ---- The stages of the runs
 
   const Entered := Disk(1, 1, Oldest(Zero), Roster(Founders, Hidden), true)
   const Changing := Apply(Entered, Append(Joint.at, Some(Joint)))
@@ -70,14 +81,15 @@ module ZabExample {
   }
 
   lemma TheOtherJoins() returns (w: World)
-    ensures Are(w, Leading(Entered, Zero, Answered(Oldest(Zero)), None), Following(Entered.(current := 0), None))
+    ensures Are(w, Leading(Entered, Zero, Answered(Oldest(Zero), None), None),
+                Following(Entered.(current := 0), None))
   {
     w := TheFounderLeads();
     w := Pass(w, 0, NewEpoch(1));
     w := Store(w, 1, AcceptEpoch(1));
     w := Pass(w, 1, AckEpoch(false, 0, Oldest(Zero)));
     assert ServerOf(w, 0).links == ServerOf(w, 1).links == Idle(0, Entered, Spent).links;
-    assert ServerOf(w, 0).role.learners == Leading(Entered, Zero, Answered(Oldest(Zero)), None).role.learners;
+    assert ServerOf(w, 0).role.learners == Leading(Entered, Zero, Answered(Oldest(Zero), None), None).role.learners;
   }
 
   lemma BothStoreTheChange() returns (w: World)
@@ -134,7 +146,32 @@ module ZabExample {
     w := Do(w, 1, Deliver(Settled.at));
   }
 
-  // ---- Its moves
+  const Behind := EmptyDisk(Founders, true).(accepted := 2)
+
+  lemma TheOtherStandsBehind() returns (w: World)
+    ensures Are(w, Idle(0, Changing.(accepted := 2), Fresh).(mayPromise := true),
+                Idle(1, Behind, Fresh).(role := Succeeding(Discovery, Zero).role))
+  {
+    w := TheFounderLeads();
+    w := Store(w, 0, Append(Joint.at, Some(Joint)));
+    w := Store(w, 0, AcceptEpoch(2));
+    w := Store(w, 1, AcceptEpoch(2));
+    w := Do(w, 1, Stand);
+    assert ServerOf(w, 1).role.learners == Succeeding(Discovery, Zero).role.learners;
+  }
+
+  lemma TheOtherAsks() returns (w: World)
+    ensures Are(w, Idle(0, Changing.(accepted := 2), Spent).(role := Follower(1, false, None, None, None)),
+                Idle(1, Behind, Spent).(role := CatchingUp(0, 1, Changing.history, None)))
+  {
+    w := TheOtherStandsBehind();
+    w := Pass(w, 1, NewEpoch(2));
+    w := Pass(w, 0, AckEpoch(true, 1, Changing.history));
+    w := Pass(w, 1, AckEpoch(false, 0, Behind.history));
+    assert ServerOf(w, 0).links == ServerOf(w, 1).links == Idle(0, Entered, Spent).links;
+  }
+
+  // ---- Their moves
 
   opaque ghost predicate IsReachable(w: World) { exists moves: nat :: IsReached(w, moves) }
 
@@ -184,11 +221,11 @@ module ZabExample {
   }
 
   lemma Store(before: World, n: nat, write: Write) returns (w: World)
-    requires IsCalm(before) && n < 2 && IsShaped(ServerOf(before, n)) && JudgeWrite(ServerOf(before, n), write).Allowed?
+    requires IsCalm(before) && n < 2 && Allows(ServerOf(before, n), Persist(write))
     ensures var s := Issue(ServerOf(before, n), write); ServerOf(w, n) == s.(synced := Apply(s.synced, write))
     ensures IsCalm(w) && ServerOf(w, 1 - n) == ServerOf(before, 1 - n) && (IsLinked(before) ==> IsLinked(w))
   {
-    hide JudgeWrite, Apply;
+    hide JudgeWrite, JudgeCatchUp, Apply;
     reveal IsCalm, IsLinked, ServerOf;
     w := Take(before, Step(n, Persist(write), 0, []));
     w := Take(w, Step(n, Persisted(write), 0, []));
@@ -200,7 +237,7 @@ module ZabExample {
     ensures IsCalm(w) && IsLinked(w) && ServerOf(w, n) == Say(ServerOf(before, n), 1 - n, m)
     ensures ServerOf(w, 1 - n) == Hear(ServerOf(before, 1 - n), n, m)
   {
-    hide JudgeSend, Say, Hear;
+    hide JudgeSend, JudgeDonation, Say, Hear;
     reveal IsCalm, IsLinked, ServerOf;
     w := Take(before, Step(n, Send(1 - n, m), 0, []));
     w := Take(w, Step(1 - n, Received(n, m), 0, []));

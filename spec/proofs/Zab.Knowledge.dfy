@@ -26,6 +26,8 @@ module ZabKnowledge {
 
   predicate HasEpoch(g: Ghost, line: Line, e: nat) { IsTerm(g, line) && g.spent[line].campaign.epoch == e }
 
+  predicate IsReport(g: Ghost, line: Line) { line in g.spent && g.spent[line].Report? }
+
   predicate Reports(g: Ghost, line: Line, last: Zxid) { line in g.spent && g.spent[line] == Report(last) }
 
   // Where the history ends that these messages have sent.
@@ -45,21 +47,26 @@ module ZabKnowledge {
   // What a message means after the earlier ones of its line. `stale` belongs to the receiver.
   opaque ghost predicate IsTrue(g: Ghost, stale: set<Zxid>, line: Line, earlier: seq<Message>, m: Message) {
     var t := g.f.tree;
-    if m.NeverAccepted? || m.HasVote? then true
+    if m.NeverAccepted? || m.HasVote? || (m.AckEpoch? && IsReport(g, Back(line))) then true
     else if m.AckEpoch? || m.AckNewLeader? || m.Ack? then
       && IsTerm(g, Back(line))
       && var c := g.spent[Back(line)].campaign;
       if m.AckEpoch? then
         && Reports(g, line, m.history.last) && Describes(t, m.history)
+        && (m.promised ==> Campaign(line.from, c.epoch, m.current, m.history.last) in g.f.sources)
         && (m.promised && NoMoreRecent(m.current, m.history.last, c.current, c.last) ==>
               Promised(line.from, c) in g.f.promises)
       else m.Ack? || HasVote in earlier ==> Vouches(g.f, line.from, c.epoch, m.zxid)
+    else if IsReport(g, line) then
+      && IsTerm(g, Back(line)) && !m.NewEpoch?
+      && (m.Snap? ==> Names(t, m.members, m.zxid) && Chosen(g.f, m.zxid, g.spent[Back(line)].campaign.epoch))
+      && (m.Propose? ==> Carries(t, m.zxid, m.change))
     else
       && IsTerm(g, line)
       && var e := g.spent[line].campaign.epoch;
       && (m.NewEpoch? ==> m.epoch == e)
       && (m.Trunc? || m.Snap? ==>
-            && Back(line) in g.spent && g.spent[Back(line)].Report?
+            && IsReport(g, Back(line))
             && On(t, m.zxid, e) && Spares(t, g.spent[Back(line)].last, e, m.zxid)
             && if m.Snap? then Names(t, m.members, m.zxid) else Leads(t, m.zxid, g.spent[Back(line)].last))
       && (m.Snap? || m.Commit? ==> Chosen(g.f, m.zxid, e))
@@ -80,11 +87,24 @@ module ZabKnowledge {
          && (w.InstallSnapshot? ==> Chosen(f, w.zxid, d.accepted))
   }
 
+  function RecencyOf(d: Disk): Recency { Recency(d.current, d.history.last) }
+
+  function RecencyAfter(d: Disk, w: Write): Recency {
+    Recency(if w.EnterEpoch? then w.epoch else d.current, if ChangesHistory(w) then w.zxid else d.history.last)
+  }
+
+  ghost predicate IsDonated(f: Facts, d: Disk, w: Write) {
+    && Copies(w) && CatchesUp(f, d.accepted, RecencyOf(d), RecencyAfter(d, w)) && KeepsRoster(f.tree, d.history.last, w)
+    && (w.InstallSnapshot? ==> Chosen(f, w.zxid, d.accepted))
+  }
+
+  ghost predicate IsSafe(f: Facts, stale: set<Zxid>, isClear: bool, d: Disk, w: Write) {
+    IsJust(f, stale, isClear, d, w) || IsDonated(f, d, w)
+  }
+
   predicate Alike(a: Disk, b: Disk) { SameEpochs(a, b) && a.history.last == b.history.last }
 
-  predicate Copies(w: Write) { w.EnterEpoch? || ChangesHistory(w) }
-
-  // Whether just writes lead from one disk to another. If `isQuiet`, none of them copies in the last accepted epoch.
+  // Whether safe writes lead from one disk to another. If `isQuiet`, none of them copies in the last accepted epoch.
   opaque ghost predicate Chain(f: Facts, stale: set<Zxid>, isClear: bool, from: Disk, writes: seq<Write>, to: Disk,
                                isQuiet: bool)
     decreases writes
@@ -92,7 +112,7 @@ module ZabKnowledge {
               from.accepted <= to.accepted && (isQuiet && from.accepted == to.accepted ==> Alike(from, to))
   {
     if writes == [] then Alike(from, to) else
-    && IsJust(f, stale, isClear, from, writes[0]) && (isQuiet && Copies(writes[0]) ==> from.accepted < to.accepted)
+    && IsSafe(f, stale, isClear, from, writes[0]) && (isQuiet && Copies(writes[0]) ==> from.accepted < to.accepted)
     && Chain(f, stale, isClear, Apply(from, writes[0]), writes[1..], to, isQuiet)
   }
 
@@ -105,14 +125,14 @@ module ZabKnowledge {
   {
     reveal Chain;
     if writes != [] {
-      assert IsJust(f2, stale, isClear2, from, writes[0]) by { if f != f2 { FactsLast(f, f2); } }
+      assert IsSafe(f2, stale, isClear2, from, writes[0]) by { if f != f2 { FactsLast(f, f2); } }
       ChainLasts(f, f2, stale, isClear, isClear2, Apply(from, writes[0]), writes[1..], to, to2, isQuiet, isQuiet2);
     }
   }
 
   lemma {:induction false} ChainGrows(f: Facts, stale: set<Zxid>, isClear: bool, from: Disk, writes: seq<Write>,
                                       to: Disk, w: Write, isQuiet: bool, isQuiet2: bool)
-    requires Chain(f, stale, isClear, from, writes, to, isQuiet) && IsJust(f, stale, isClear, to, w)
+    requires Chain(f, stale, isClear, from, writes, to, isQuiet) && IsSafe(f, stale, isClear, to, w)
     requires isQuiet2 ==> !Copies(w) && (isQuiet || to.accepted < Apply(to, w).accepted)
     ensures Chain(f, stale, isClear, from, writes + [w], Apply(to, w), isQuiet2)
     decreases writes
@@ -173,7 +193,9 @@ module ZabKnowledge {
     && (!learner.stage.Absent? ==>
           HasEpoch(g, line, s.written.accepted) && (HasBegun(s) || g.spent[line].campaign == CampaignOf(s)))
     && (learner.stage.Answered? ==>
-          Reports(g, Back(line), learner.stage.history.last) && Describes(g.f.tree, learner.stage.history))
+          var Answered(history, current) := learner.stage;
+          && Reports(g, Back(line), history.last) && Describes(g.f.tree, history)
+          && (current.Some? ==> Campaign(p, s.written.accepted, current.value, history.last) in g.f.sources))
     && (learner.stage.SentUpTo? ==>
           HasBegun(s) && Cursor(h.ports[p].said) == learner.stage.zxid && Exists(g.f.tree, learner.stage.zxid))
   }
@@ -195,6 +217,13 @@ module ZabKnowledge {
           && (r.target.Some? ==>
                 && AtMost(Initial(t, e), Last(s)) && IsFreshAfter(t, stale, e, r.target.value)
                 && (r.due.Some? ==> r.due.value.Append?)))
+    && (r.CatchingUp? ==>
+          && r.donor in h.ports && HasEpoch(g, LineTo(h, r.donor), e) && IsReport(g, Back(LineTo(h, r.donor)))
+          && Campaign(r.donor, e, r.current, r.history.last) in g.f.sources && Describes(t, r.history)
+          && (r.came.Some? ==>
+                var w := r.came.value;
+                && (w.Append? ==> Carries(t, w.zxid, w.change))
+                && (w.InstallSnapshot? ==> Names(t, w.members, w.zxid) && Chosen(g.f, w.zxid, e))))
   }
 
   // The part of the invariant that no new fact can break.

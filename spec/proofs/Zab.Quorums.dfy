@@ -20,7 +20,8 @@ module ZabQuorums {
 
   datatype Decision = Decision(epoch: nat, zxid: Zxid, quorum: set<nat>)
 
-  // A campaign is `doomed` by a decision that it lacks, and from whose quorum it would need a promise.
+  // A campaign is `doomed` by a decision that it lacks, and from whose quorum it would need a promise. `sources` also
+  // has the campaign that each promiser could have run itself, because its leader may copy that history.
   datatype Facts = Facts(
     tree: Tree, nodes: seq<Node>, acks: set<Acked>,
     sources: map<Campaign, nat>, promises: set<Promised>, doomed: map<Campaign, Decision>)
@@ -70,15 +71,15 @@ module ZabQuorums {
     forall k: nat {:trigger On(t, z, k)} | k in t && e <= k <= u :: On(t, z, k)
   }
 
-  // A history loses a part of its current epoch's initial history only to a later leader that lacks it.
-  ghost predicate IsSound(t: Tree, c: Copy) {
-    && c.current <= c.source && c.current in t && On(t, c.last, c.source)
-    && forall z {:trigger Kept(t, z, c.current, c.source)} ::
-         Leads(t, z, Initial(t, c.current)) && Kept(t, z, c.current, c.source) ==> AtMost(z, c.last)
+  // A history loses a part of its current epoch's initial history only if a later leader, up to u, lacks it.
+  ghost predicate IsSound(t: Tree, c: Copy, u: int) {
+    && c.current <= c.source <= u && c.current in t && On(t, c.last, c.source)
+    && forall z {:trigger Kept(t, z, c.current, u)} ::
+         Leads(t, z, Initial(t, c.current)) && Kept(t, z, c.current, u) ==> AtMost(z, c.last)
   }
 
   ghost predicate NodeHolds(t: Tree, n: Node) {
-    IsSound(t, n.copy) && n.copy.source <= n.floor && forall z {:trigger z in n.stale} | z in n.stale :: Exists(t, z)
+    IsSound(t, n.copy, n.floor) && forall z {:trigger z in n.stale} | z in n.stale :: Exists(t, z)
   }
 
   ghost predicate IsStale(t: Tree, stale: set<Zxid>, z: Zxid) {
@@ -94,7 +95,7 @@ module ZabQuorums {
           | Leads(f.tree, x, a.zxid) || Leads(f.tree, x, Initial(f.tree, a.epoch)) ::
           Acked(a.from, a.epoch, x) in f.acks)
     && if !n.votes then a.zxid in n.stale
-       else a.epoch <= n.copy.current && (Kept(f.tree, a.zxid, a.epoch, n.copy.source) ==> AtMost(a.zxid, n.copy.last))
+       else a.epoch <= n.copy.current && (Kept(f.tree, a.zxid, a.epoch, n.floor) ==> AtMost(a.zxid, n.copy.last))
   }
 
   ghost predicate Covers(t: Tree, c: Campaign, a: Acked) {
@@ -124,7 +125,7 @@ module ZabQuorums {
   }
 
   ghost predicate CampaignHolds(f: Facts, c: Campaign) {
-    && (c in f.sources ==> f.sources[c] < c.epoch && IsSound(f.tree, Copy(c.current, f.sources[c], c.last)))
+    && (c in f.sources ==> IsSound(f.tree, Copy(c.current, f.sources[c], c.last), c.epoch - 1))
     && (c in f.doomed ==>
           var d := f.doomed[c];
           && c in f.sources && Obstructs(f, d, c)

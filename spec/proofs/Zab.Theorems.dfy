@@ -53,7 +53,7 @@ module ZabTheorems {
     var q := QuorumOf(m, quorum);
     n := Meet(MembersOf(g.f.tree, d.zxid), d.quorum, m, q);
     Know(g.f, OfAck(Acked(n, d.epoch, d.zxid)));
-    CommitsAreKept(g.f, d, g.f.nodes[n].copy.source);
+    CommitsAreKept(g.f, d, g.f.nodes[n].floor);
     ChosenLeads(g.f, z, e, w.hosts[n].disk.history.last);
     LeadsIsIncluded(g.f.tree, w.hosts[n].disk.history, z);
   }

@@ -181,13 +181,14 @@ module ZabTree {
     Matching(t, z, x, h.last);
   }
 
-  lemma CommonPointSpares(t: Tree, e: nat, own: History, other: History, p: Zxid)
-    requires IsTree(t) && e in t && own.last == Tip(t, e)
-    requires Describes(t, own) && Describes(t, other) && PartAt(own, other, p)
-    ensures On(t, p, e) && Spares(t, other.last, e, p)
+  lemma CommonPoint(t: Tree, own: History, other: History, p: Zxid)
+    requires IsTree(t) && Describes(t, own) && Describes(t, other) && PartAt(own, other, p)
+    ensures Leads(t, p, own.last) && Leads(t, p, other.last)
+    ensures forall x | Leads(t, x, other.last) && Leads(t, x, own.last) :: AtMost(x, p)
   {
     HasLeads(t, own, p);
-    forall x | Leads(t, x, other.last) && On(t, x, e) ensures AtMost(x, p) {
+    HasLeads(t, other, p);
+    forall x | Leads(t, x, other.last) && Leads(t, x, own.last) ensures AtMost(x, p) {
       if !AtMost(x, p) {
         var a := SuccessorLeadsOn(t, own, p, x);
         var b := SuccessorLeadsOn(t, other, p, x);
@@ -197,7 +198,6 @@ module ZabTree {
         NothingBetween(t, b, p, a);
       }
     }
-    reveal Spares;
   }
 
   lemma {:induction false} EndDescribes(t: Tree, part: History, h: History)

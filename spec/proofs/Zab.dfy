@@ -81,18 +81,21 @@ module Zab {
 
   datatype Link = Link(use: Use, neverAccepted: bool, hasVote: bool)
 
-  datatype Stage = Absent | Asked | Answered(history: History) | SentUpTo(zxid: Zxid)
+  // `current` is the learner's current epoch, if its answer was a promise.
+  datatype Stage = Absent | Asked | Answered(history: History, current: Option<nat>) | SentUpTo(zxid: Zxid)
 
   datatype Learner = Learner(stage: Stage, promised: bool, stores: Option<Zxid>)
 
   datatype Phase = Discovery | Synchronization | Broadcast
 
   // A role belongs to the accepted epoch. A follower is `copying` from Trunc or Snap on. It has yet to issue the write
-  // that is `due`, may load the `snapshot`, and knows its `target` from NewLeader.
+  // that is `due`, may load the `snapshot`, and knows its `target` from NewLeader. A leader that is catching up has
+  // given up its epoch. It copies what its `donor` has reported, of which one part `came` in this step.
   datatype Role =
     | Looking
     | Follower(leader: nat, copying: bool, due: Option<Write>, snapshot: Option<Zxid>, target: Option<Zxid>)
     | Leader(phase: Phase, learners: seq<Learner>)
+    | CatchingUp(donor: nat, current: nat, history: History, came: Option<Write>)
 
   // Servers are numbered from 0. Any of them may lead, promise and acknowledge, but counts only where the leader's
   // members name it.
@@ -142,14 +145,16 @@ module Zab {
     | CountsWhatCame
     | CommitsLastChange | ChangesFromVoters | ChangesOneAtATime
     | SnapshotsMembers | SendsMembers | SendsChange | RemembersMembers
+    | DonatesOwnSnapshot | DonatesOwnHistory | CatchesUpForwards | AdoptsEpochLast | CutsAtCommonPoint | KeepsDelivered
+    | CopiesDonor | CopiesWithoutGap | CopiesLaterSnapshot | RemembersDonor
 
   function Judge(s: Server, e: Event): Guard
     requires Fits(s, e)
   {
     match e
     case Connected(_) | Received(_, _) | Persisted(_) | Recalled(_) => Allowed
-    case Send(p, m) => JudgeSend(s, p, m)
-    case Persist(w) => JudgeWrite(s, w)
+    case Send(p, m) => if Donates(s, p, m) then JudgeDonation(s, m) else JudgeSend(s, p, m)
+    case Persist(w) => if s.role.CatchingUp? && Copies(w) then JudgeCatchUp(s, w) else JudgeWrite(s, w)
     case Become(t) => JudgeState(s, t)
     case Stand =>
       // ZAB-DISC-2: a leader's epoch is later than any that it had accepted.
@@ -174,8 +179,8 @@ module Zab {
       if !(IsCommitted(s, z)) then DeliversCommitted else
       Allowed
     case Restore(z) =>
-      // ZAB-SYNC-7: a follower loads only its leader's snapshot, and writes it too.
-      if !(s.role.Follower? && s.role.snapshot == Some(z) && AtMost(z, Last(s))) then RestoresWhatItGot else
+      // ZAB-SYNC-7: a server loads only the snapshot of the history that it copies, and writes it too.
+      if !(HasGotSnapshot(s.role, z) && AtMost(z, Last(s))) then RestoresWhatItGot else
       Allowed
     case TakeSnapshot(z, members) =>
       // ZAB-DISK-4: a snapshot is named after the last commit that the server has delivered.
@@ -244,6 +249,7 @@ module Zab {
       if !(!s.links[p].use.Spent?) then LeadsOnFreshLink else
       Allowed
     case AckEpoch(promised, current, history) =>
+      if AsksForHistory(s, p, m) then Allowed else
       // ZAB-DISC-5: a server answers NEWEPOCH once, and only if that is its accepted epoch.
       if !(s.links[p].use == Invited(s.written.accepted)) then AnswersAccepted else
       // ZAB-DISC-6: ACKEPOCH reports the history that the disk will have.
@@ -268,11 +274,10 @@ module Zab {
       if !(m.Snap? ==> AreInForce(s, m.members, m.zxid)) then SendsMembers else
       Allowed
     case Propose(z, change) =>
-      var roster := UpTo(s.written.roster, z);
       // ZAB-SYNC-3: a leader sends its history to each follower without a gap.
       if !(stage.SentUpTo? && Successor(s.written.history, stage.zxid) == Some(z)) then SendsWithoutGap else
       // ZAB-RECONF-1: PROPOSE changes the members just as that transaction does in the leader's history.
-      if !(roster.Roster? && change == ChangeAt(roster.members, z)) then SendsChange else
+      if !(IsChangeAt(s, change, z)) then SendsChange else
       Allowed
     case NewLeader(z) =>
       // ZAB-SYNC-1: NEWLEADER names the end of the leader's history.
@@ -290,6 +295,36 @@ module Zab {
       // ZAB-SYNC-12: a leader announces only commits, and only to its followers.
       if !(!stage.Absent? && (z == s.delivered || IsCommitted(s, z))) then AnnouncesCommitted else
       Allowed
+  }
+
+  // A donor answers only for the content of what it sends. The order is judged where it is written.
+  function JudgeDonation(s: Server, m: Message): Guard {
+    // ZAB-DISC-10: a follower's SNAP holds what it has delivered, with the members that are in force there.
+    if !(m.Snap? ==> m.zxid == s.delivered && AreInForce(s, m.members, m.zxid)) then DonatesOwnSnapshot else
+    // ZAB-DISC-10: a follower's PROPOSE is a transaction of its history, with the same change of members.
+    if !(m.Propose? ==> Has(s.written.history, m.zxid) && IsChangeAt(s, m.change, m.zxid)) then DonatesOwnHistory else
+    Allowed
+  }
+
+  function JudgeCatchUp(s: Server, w: Write): Guard
+    requires s.role.CatchingUp?
+  {
+    var r := s.role;
+    // ZAB-DISC-10: a leader copies only a history that is at least as recent as its own.
+    if !(NoMoreRecent(s.written.current, Last(s), r.current, r.history.last)) then CatchesUpForwards else
+    // ZAB-DISC-11: a leader that catches up enters only the follower's current epoch, and only after its whole history.
+    if !(w.EnterEpoch? ==> w.epoch == r.current && Last(s) == r.history.last) then AdoptsEpochLast else
+    // ZAB-DISC-11: a leader cuts its history at the last transaction that it shares with the follower.
+    if !(w.Truncate? ==> PartAt(r.history, s.written.history, w.zxid)) then CutsAtCommonPoint else
+    // ZAB-DISC-11: a leader removes nothing that it has delivered.
+    if !(w.Truncate? ==> AtMost(s.delivered, w.zxid)) then KeepsDelivered else
+    // ZAB-DISC-11: a leader that catches up adds only what the follower has just sent.
+    if !(w.Append? || w.InstallSnapshot? ==> r.came == Some(w)) then CopiesDonor else
+    // ZAB-DISC-11: a leader copies the history that the follower has reported, without a gap.
+    if !(w.Append? ==> Successor(r.history, Last(s)) == Some(w.zxid)) then CopiesWithoutGap else
+    // ZAB-DISC-11: a leader installs only a snapshot between the end of its own history and that of the follower's.
+    if !(w.InstallSnapshot? ==> AtMost(Last(s), w.zxid) && AtMost(w.zxid, r.history.last)) then CopiesLaterSnapshot else
+    Allowed
   }
 
   // At the end of a step, a server may know less than its events have told it, but nothing else.
@@ -314,6 +349,8 @@ module Zab {
     if !(forall p | 0 <= p < |s.links| :: LinkWithin(t.links[p], s.links[p])) then RemembersLinks else
     // ZAB-SYNC-5: a follower writes all that its leader sends, or else leaves it (ZAB-BCAST-3).
     if !(t.role.Follower? ==> s.role.Follower? && t.role == s.role.(snapshot := None)) then FollowsWhatCame else
+    // ZAB-DISC-10: a leader catches up only with the follower that it has asked, and with what that has reported.
+    if !(t.role.CatchingUp? ==> s.role.CatchingUp? && t.role == s.role.(came := None)) then RemembersDonor else
     // ZAB-SYNC-10: a leader counts only what it has sent, and the valid promises and acknowledgements that have come.
     if !(t.role.Leader? ==>
            && s.role.Leader? && t.role.phase == s.role.phase
@@ -329,7 +366,7 @@ module Zab {
   {
     match e
     case Connected(p) =>
-      var left := if Follows(s, p) then s.(role := Looking) else WithStage(s, p, Absent);
+      var left := if Follows(s, p) || HasDonor(s, p) then s.(role := Looking) else WithStage(s, p, Absent);
       left.(links := s.links[p := Link(Fresh, false, false)])
     case Received(p, m) => Hear(s, p, m)
     case Persisted(w) => s.(synced := Apply(s.synced, w))
@@ -356,7 +393,9 @@ module Zab {
   function Say(s: Server, p: nat, m: Message): Server
     requires p < |s.links|
   {
+    var stage := LearnerOf(s, p).stage;
     if m.NewEpoch? then WithStage(WithUse(s, p, Spent), p, Asked)
+    else if AsksForHistory(s, p, m) then s.(role := CatchingUp(p, stage.current.value, stage.history, None))
     else if m.AckEpoch? then WithUse(s, p, Spent).(mayPromise := false, role := Follower(p, false, None, None, None))
     else if m.Trunc? || m.Snap? || m.Propose? then WithStage(s, p, SentUpTo(m.zxid))
     else s
@@ -369,6 +408,8 @@ module Zab {
     else if m.HasVote? then s.(links := s.links[p := s.links[p].(hasVote := true)])
     else if m.NewEpoch? && s.links[p].use.Fresh? then WithUse(s, p, Invited(m.epoch))
     else if Follows(s, p) then HearLeader(s, m)
+    else if HasDonor(s, p) && m.Snap? then s.(role := s.role.(came := Some(InstallSnapshot(m.zxid, m.members))))
+    else if HasDonor(s, p) && m.Propose? then s.(role := s.role.(came := Some(Append(m.zxid, m.change))))
     else if !LearnerOf(s, p).stage.Absent? then WithLearner(s, p, HearLearner(s, p, m))
     else s
   }
@@ -395,7 +436,7 @@ module Zab {
     var l := LearnerOf(s, p);
     if m.AckEpoch? then
       var counts := m.promised && NoMoreRecent(m.current, m.history.last, s.written.current, Last(s));
-      l.(stage := Answered(m.history), promised := l.promised || counts)
+      l.(stage := Answered(m.history, if m.promised then Some(m.current) else None), promised := l.promised || counts)
     else if m.Ack? || (m.AckNewLeader? && s.links[p].hasVote) then
       l.(stores := Some(if l.stores.Some? then Max(l.stores.value, m.zxid) else m.zxid))
     else l
@@ -407,6 +448,24 @@ module Zab {
 
   predicate Follows(s: Server, p: nat) { s.role.Follower? && s.role.leader == p }
 
+  predicate HasDonor(s: Server, p: nat) { s.role.CatchingUp? && s.role.donor == p }
+
+  // A leader may ask any server that has promised its epoch, and needs no quorum for that (ZAB-DISC-10).
+  predicate AsksForHistory(s: Server, p: nat, m: Message) {
+    m.AckEpoch? && LearnerOf(s, p).stage.Answered? && LearnerOf(s, p).stage.current.Some?
+  }
+
+  predicate Donates(s: Server, p: nat, m: Message) {
+    Follows(s, p) && !s.role.copying && (m.Trunc? || m.Snap? || m.Propose? || m.NewLeader?)
+  }
+
+  predicate Copies(w: Write) { !w.AcceptEpoch? && !w.GainVote? }
+
+  predicate HasGotSnapshot(r: Role, z: Zxid) {
+    || (r.Follower? && r.snapshot == Some(z))
+    || (r.CatchingUp? && r.came.Some? && r.came.value.InstallSnapshot? && r.came.value.zxid == z)
+  }
+
   predicate HasBegun(s: Server) { s.role.Leader? && !s.role.phase.Discovery? }
 
   predicate NoMoreRecent(current: nat, last: Zxid, thanCurrent: nat, thanLast: Zxid) {
@@ -416,6 +475,11 @@ module Zab {
   function LastChange(s: Server): Zxid { if s.written.roster.Roster? then s.written.roster.members.at else Zero }
 
   predicate AreInForce(s: Server, m: Members, z: Zxid) { IsTopOf(Roster(m, Hidden), UpTo(s.written.roster, z)) }
+
+  predicate IsChangeAt(s: Server, change: Option<Members>, z: Zxid) {
+    var roster := UpTo(s.written.roster, z);
+    roster.Roster? && change == ChangeAt(roster.members, z)
+  }
 
   // The last members of a history decide, whether or not they are committed (ZAB-RECONF-1).
   predicate HasQuorum(s: Server, counts: nat -> bool) {
@@ -473,7 +537,7 @@ module Zab {
   }
 
   predicate LearnerWithin(a: Learner, b: Learner) {
-    && (a.stage == b.stage || a.stage.Absent?)
+    && (a.stage == b.stage || a.stage.Absent? || (b.stage.Answered? && a.stage == b.stage.(current := None)))
     && (a.promised ==> b.promised) && (a.stores.Some? ==> Reaches(b.stores, a.stores.value))
   }
 

@@ -12,6 +12,8 @@ internal sealed class ZabView
     private static readonly M._IUse Fresh = new M.Use_Fresh(), Spent = new M.Use_Spent();
     private static readonly M._IOption<M._IZxid> NoZxid = new M.Option_None<M._IZxid>();
     private static readonly M._IOption<M._IMembers> NoChange = new M.Option_None<M._IMembers>();
+    private static readonly M._IOption<M._IWrite> NoWrite = new M.Option_None<M._IWrite>();
+    private static readonly M._IOption<BigInteger> NoEpoch = new M.Option_None<BigInteger>();
     private static readonly M._IRoster Hidden = new M.Roster_Hidden();
 
     private readonly PeerSettings _settings;
@@ -155,9 +157,11 @@ internal sealed class ZabView
     {
         if (s.Following is { Stage: >= FollowerStage.Awaiting } f && NumberOf(s.Vote.Candidate) is { } leader)
             return new M.Role_Follower(leader, copying: f.Stage >= FollowerStage.Receiving,
-                due: new M.Option_None<M._IWrite>(), snapshot: NoZxid,
-                target: f.Stage >= FollowerStage.Entering ? Some(f.Target) : NoZxid);
+                due: NoWrite, snapshot: NoZxid, target: f.Stage >= FollowerStage.Entering ? Some(f.Target) : NoZxid);
         if (!HasStood(s)) return new M.Role_Looking();
+        if (s.Leading is { CatchUp: not null, MostRecent: { } best }
+            && (NumberOf(best.Candidate), Find(s, best.Candidate)) is ({ } donor, { } learner))
+            return new M.Role_CatchingUp(donor, best.CurrentEpoch, HistoryOf(learner.EpochEnds), came: NoWrite);
         M._IPhase phase = s.Phase == Phase.Broadcast ? new M.Phase_Broadcast()
             : s.Phase == Phase.Synchronization ? new M.Phase_Synchronization() : new M.Phase_Discovery();
         return new M.Role_Leader(phase, ForEachServer(s, LearnerOf));
@@ -170,7 +174,8 @@ internal sealed class ZabView
         {
             null or LearnerStage.Joined => new M.Stage_Absent(),
             LearnerStage.Asked => new M.Stage_Asked(),
-            LearnerStage.Promised => new M.Stage_Answered(HistoryOf(learner.EpochEnds)),
+            LearnerStage.Promised => new M.Stage_Answered(HistoryOf(learner.EpochEnds),
+                term.MostRecent is { } best && best.Candidate == peer ? Some<BigInteger>(best.CurrentEpoch) : NoEpoch),
             _ => new M.Stage_SentUpTo(ZxidOf(s.LastZxid)),
         };
         var stores = learner is { HasVote: true, Stage: >= LearnerStage.Synchronized } ? Some(learner.Position)
@@ -186,6 +191,8 @@ internal sealed class ZabView
     }
 
     private static M.Option_Some<M._IZxid> Some(Zxid zxid) => new(ZxidOf(zxid));
+
+    private static M.Option_Some<T> Some<T>(T value) => new(value);
 
     private Dafny.ISequence<T> ForEachServer<T>(NodeState s, Func<NodeState, NodeId, T> itemOf)
     {

@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Zab.dfy has the SHA-256 EA8B00E3F6B6635DDE3D0CC7686CE59E7C73225A89E2C00AD35FFFFBCA085DA6
+// Zab.dfy has the SHA-256 887005C8F895354F9C777D944AD36A5E5C9B1D3402A6B6BEF699D6523B933E61
 namespace Reference.Models.Compiled.Zab {
 
   internal partial class __default {
@@ -196,13 +196,21 @@ namespace Reference.Models.Compiled.Zab {
         if (_source0.is_Send) {
           BigInteger _0_p = _source0.dtor_peer;
           Reference.Models.Compiled.Zab._IMessage _1_m = _source0.dtor_message;
-          return Reference.Models.Compiled.Zab.__default.JudgeSend(s, _0_p, _1_m);
+          if (Reference.Models.Compiled.Zab.__default.Donates(s, _0_p, _1_m)) {
+            return Reference.Models.Compiled.Zab.__default.JudgeDonation(s, _1_m);
+          } else {
+            return Reference.Models.Compiled.Zab.__default.JudgeSend(s, _0_p, _1_m);
+          }
         }
       }
       {
         if (_source0.is_Persist) {
           Reference.Models.Compiled.Zab._IWrite _2_w = _source0.dtor_write;
-          return Reference.Models.Compiled.Zab.__default.JudgeWrite(s, _2_w);
+          if ((((s).dtor_role).is_CatchingUp) && (Reference.Models.Compiled.Zab.__default.Copies(_2_w))) {
+            return Reference.Models.Compiled.Zab.__default.JudgeCatchUp(s, _2_w);
+          } else {
+            return Reference.Models.Compiled.Zab.__default.JudgeWrite(s, _2_w);
+          }
         }
       }
       {
@@ -253,7 +261,7 @@ namespace Reference.Models.Compiled.Zab {
       {
         if (_source0.is_Restore) {
           Reference.Models.Compiled.Zab._IZxid _6_z = _source0.dtor_zxid;
-          if (!(((((s).dtor_role).is_Follower) && (object.Equals(((s).dtor_role).dtor_snapshot, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some(_6_z)))) && (Reference.Models.Compiled.Zab.__default.AtMost(_6_z, Reference.Models.Compiled.Zab.__default.Last(s))))) {
+          if (!((Reference.Models.Compiled.Zab.__default.HasGotSnapshot((s).dtor_role, _6_z)) && (Reference.Models.Compiled.Zab.__default.AtMost(_6_z, Reference.Models.Compiled.Zab.__default.Last(s))))) {
             return Reference.Models.Compiled.Zab.Guard.create_RestoresWhatItGot();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
@@ -361,7 +369,9 @@ namespace Reference.Models.Compiled.Zab {
           bool _2_promised = _source0.dtor_promised;
           BigInteger _3_current = _source0.dtor_current;
           Reference.Models.Compiled.Zab._IHistory _4_history = _source0.dtor_history;
-          if (!(object.Equals((((s).dtor_links).Select(p)).dtor_use, Reference.Models.Compiled.Zab.Use.create_Invited(((s).dtor_written).dtor_accepted)))) {
+          if (Reference.Models.Compiled.Zab.__default.AsksForHistory(s, p, m)) {
+            return Reference.Models.Compiled.Zab.Guard.create_Allowed();
+          } else if (!(object.Equals((((s).dtor_links).Select(p)).dtor_use, Reference.Models.Compiled.Zab.Use.create_Invited(((s).dtor_written).dtor_accepted)))) {
             return Reference.Models.Compiled.Zab.Guard.create_AnswersAccepted();
           } else if (!(((_3_current) == (((s).dtor_written).dtor_current)) && (Reference.Models.Compiled.Zab.__default.IsEndOf(_4_history, ((s).dtor_written).dtor_history)))) {
             return Reference.Models.Compiled.Zab.Guard.create_ReportsHistory();
@@ -402,10 +412,9 @@ namespace Reference.Models.Compiled.Zab {
         if (_source0.is_Propose) {
           Reference.Models.Compiled.Zab._IZxid _5_z = _source0.dtor_zxid;
           Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> _6_change = _source0.dtor_change;
-          Reference.Models.Compiled.Zab._IRoster _7_roster = Reference.Models.Compiled.Zab.__default.UpTo(((s).dtor_written).dtor_roster, _5_z);
           if (!(((_0_stage).is_SentUpTo) && (object.Equals(Reference.Models.Compiled.Zab.__default.Successor(((s).dtor_written).dtor_history, (_0_stage).dtor_zxid), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some(_5_z))))) {
             return Reference.Models.Compiled.Zab.Guard.create_SendsWithoutGap();
-          } else if (!(((_7_roster).is_Roster) && (object.Equals(_6_change, Reference.Models.Compiled.Zab.__default.ChangeAt((_7_roster).dtor_members, _5_z))))) {
+          } else if (!(Reference.Models.Compiled.Zab.__default.IsChangeAt(s, _6_change, _5_z))) {
             return Reference.Models.Compiled.Zab.Guard.create_SendsChange();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
@@ -414,8 +423,8 @@ namespace Reference.Models.Compiled.Zab {
       }
       {
         if (_source0.is_NewLeader) {
-          Reference.Models.Compiled.Zab._IZxid _8_z = _source0.dtor_zxid;
-          if (!(((_0_stage).is_SentUpTo) && (object.Equals(_8_z, Reference.Models.Compiled.Zab.__default.Last(s))))) {
+          Reference.Models.Compiled.Zab._IZxid _7_z = _source0.dtor_zxid;
+          if (!(((_0_stage).is_SentUpTo) && (object.Equals(_7_z, Reference.Models.Compiled.Zab.__default.Last(s))))) {
             return Reference.Models.Compiled.Zab.Guard.create_NamesWholeHistory();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
@@ -443,12 +452,43 @@ namespace Reference.Models.Compiled.Zab {
         }
       }
       {
-        Reference.Models.Compiled.Zab._IZxid _9_z = _source0.dtor_zxid;
-        if (!((!((_0_stage).is_Absent)) && ((object.Equals(_9_z, (s).dtor_delivered)) || (Reference.Models.Compiled.Zab.__default.IsCommitted(s, _9_z))))) {
+        Reference.Models.Compiled.Zab._IZxid _8_z = _source0.dtor_zxid;
+        if (!((!((_0_stage).is_Absent)) && ((object.Equals(_8_z, (s).dtor_delivered)) || (Reference.Models.Compiled.Zab.__default.IsCommitted(s, _8_z))))) {
           return Reference.Models.Compiled.Zab.Guard.create_AnnouncesCommitted();
         } else {
           return Reference.Models.Compiled.Zab.Guard.create_Allowed();
         }
+      }
+    }
+    public static Reference.Models.Compiled.Zab._IGuard JudgeDonation(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IMessage m)
+    {
+      if (!(!((m).is_Snap) || ((object.Equals((m).dtor_zxid, (s).dtor_delivered)) && (Reference.Models.Compiled.Zab.__default.AreInForce(s, (m).dtor_members, (m).dtor_zxid))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_DonatesOwnSnapshot();
+      } else if (!(!((m).is_Propose) || ((Reference.Models.Compiled.Zab.__default.Has(((s).dtor_written).dtor_history, (m).dtor_zxid)) && (Reference.Models.Compiled.Zab.__default.IsChangeAt(s, (m).dtor_change, (m).dtor_zxid))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_DonatesOwnHistory();
+      } else {
+        return Reference.Models.Compiled.Zab.Guard.create_Allowed();
+      }
+    }
+    public static Reference.Models.Compiled.Zab._IGuard JudgeCatchUp(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IWrite w)
+    {
+      Reference.Models.Compiled.Zab._IRole _0_r = (s).dtor_role;
+      if (!(Reference.Models.Compiled.Zab.__default.NoMoreRecent(((s).dtor_written).dtor_current, Reference.Models.Compiled.Zab.__default.Last(s), (_0_r).dtor_current, ((_0_r).dtor_history).dtor_last))) {
+        return Reference.Models.Compiled.Zab.Guard.create_CatchesUpForwards();
+      } else if (!(!((w).is_EnterEpoch) || ((((w).dtor_epoch) == ((_0_r).dtor_current)) && (object.Equals(Reference.Models.Compiled.Zab.__default.Last(s), ((_0_r).dtor_history).dtor_last))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_AdoptsEpochLast();
+      } else if (!(!((w).is_Truncate) || (Reference.Models.Compiled.Zab.__default.PartAt((_0_r).dtor_history, ((s).dtor_written).dtor_history, (w).dtor_zxid)))) {
+        return Reference.Models.Compiled.Zab.Guard.create_CutsAtCommonPoint();
+      } else if (!(!((w).is_Truncate) || (Reference.Models.Compiled.Zab.__default.AtMost((s).dtor_delivered, (w).dtor_zxid)))) {
+        return Reference.Models.Compiled.Zab.Guard.create_KeepsDelivered();
+      } else if (!(!(((w).is_Append) || ((w).is_InstallSnapshot)) || (object.Equals((_0_r).dtor_came, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(w))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_CopiesDonor();
+      } else if (!(!((w).is_Append) || (object.Equals(Reference.Models.Compiled.Zab.__default.Successor((_0_r).dtor_history, Reference.Models.Compiled.Zab.__default.Last(s)), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((w).dtor_zxid))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_CopiesWithoutGap();
+      } else if (!(!((w).is_InstallSnapshot) || ((Reference.Models.Compiled.Zab.__default.AtMost(Reference.Models.Compiled.Zab.__default.Last(s), (w).dtor_zxid)) && (Reference.Models.Compiled.Zab.__default.AtMost((w).dtor_zxid, ((_0_r).dtor_history).dtor_last))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_CopiesLaterSnapshot();
+      } else {
+        return Reference.Models.Compiled.Zab.Guard.create_Allowed();
       }
     }
     public static Reference.Models.Compiled.Zab._IGuard JudgeState(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IServer t)
@@ -470,9 +510,11 @@ namespace Reference.Models.Compiled.Zab {
         return Reference.Models.Compiled.Zab.Guard.create_RemembersLinks();
       } else if (!(!(((t).dtor_role).is_Follower) || ((((s).dtor_role).is_Follower) && (object.Equals((t).dtor_role, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let29_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let29_0, _3_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None(), _pat_let30_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let30_0, _4_dt__update_hsnapshot_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_3_dt__update__tmp_h0).dtor_leader, (_3_dt__update__tmp_h0).dtor_copying, (_3_dt__update__tmp_h0).dtor_due, _4_dt__update_hsnapshot_h0, (_3_dt__update__tmp_h0).dtor_target)))))))))) {
         return Reference.Models.Compiled.Zab.Guard.create_FollowsWhatCame();
-      } else if (!(!(((t).dtor_role).is_Leader) || (((((s).dtor_role).is_Leader) && (object.Equals(((t).dtor_role).dtor_phase, ((s).dtor_role).dtor_phase))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer, bool>>((_5_s, _6_t) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_5_s).dtor_links).Count)), true, (((_forall_var_1) => {
-        BigInteger _7_p = (BigInteger)_forall_var_1;
-        return !(((_7_p).Sign != -1) && ((_7_p) < (new BigInteger(((_5_s).dtor_links).Count)))) || (Reference.Models.Compiled.Zab.__default.LearnerWithin((((_6_t).dtor_role).dtor_learners).Select(_7_p), (((_5_s).dtor_role).dtor_learners).Select(_7_p)));
+      } else if (!(!(((t).dtor_role).is_CatchingUp) || ((((s).dtor_role).is_CatchingUp) && (object.Equals((t).dtor_role, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let31_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let31_0, _5_dt__update__tmp_h1 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), _pat_let32_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let32_0, _6_dt__update_hcame_h0 => Reference.Models.Compiled.Zab.Role.create_CatchingUp((_5_dt__update__tmp_h1).dtor_donor, (_5_dt__update__tmp_h1).dtor_current, (_5_dt__update__tmp_h1).dtor_history, _6_dt__update_hcame_h0)))))))))) {
+        return Reference.Models.Compiled.Zab.Guard.create_RemembersDonor();
+      } else if (!(!(((t).dtor_role).is_Leader) || (((((s).dtor_role).is_Leader) && (object.Equals(((t).dtor_role).dtor_phase, ((s).dtor_role).dtor_phase))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer, bool>>((_7_s, _8_t) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_7_s).dtor_links).Count)), true, (((_forall_var_1) => {
+        BigInteger _9_p = (BigInteger)_forall_var_1;
+        return !(((_9_p).Sign != -1) && ((_9_p) < (new BigInteger(((_7_s).dtor_links).Count)))) || (Reference.Models.Compiled.Zab.__default.LearnerWithin((((_8_t).dtor_role).dtor_learners).Select(_9_p), (((_7_s).dtor_role).dtor_learners).Select(_9_p)));
       }))))(s, t))))) {
         return Reference.Models.Compiled.Zab.Guard.create_CountsWhatCame();
       } else {
@@ -485,7 +527,7 @@ namespace Reference.Models.Compiled.Zab {
       {
         if (_source0.is_Connected) {
           BigInteger _0_p = _source0.dtor_peer;
-          Reference.Models.Compiled.Zab._IServer _1_left = ((Reference.Models.Compiled.Zab.__default.Follows(s, _0_p)) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let31_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let31_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.Role.create_Looking(), _pat_let32_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(_pat_let32_0, _3_dt__update_hrole_h0 => Reference.Models.Compiled.Zab.Server.create((_2_dt__update__tmp_h0).dtor_self, (_2_dt__update__tmp_h0).dtor_listed, (_2_dt__update__tmp_h0).dtor_written, (_2_dt__update__tmp_h0).dtor_synced, (_2_dt__update__tmp_h0).dtor_mayPromise, (_2_dt__update__tmp_h0).dtor_committed, (_2_dt__update__tmp_h0).dtor_delivered, (_2_dt__update__tmp_h0).dtor_links, _3_dt__update_hrole_h0)))))) : (Reference.Models.Compiled.Zab.__default.WithStage(s, _0_p, Reference.Models.Compiled.Zab.Stage.create_Absent())));
+          Reference.Models.Compiled.Zab._IServer _1_left = (((Reference.Models.Compiled.Zab.__default.Follows(s, _0_p)) || (Reference.Models.Compiled.Zab.__default.HasDonor(s, _0_p))) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let33_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let33_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.Role.create_Looking(), _pat_let34_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(_pat_let34_0, _3_dt__update_hrole_h0 => Reference.Models.Compiled.Zab.Server.create((_2_dt__update__tmp_h0).dtor_self, (_2_dt__update__tmp_h0).dtor_listed, (_2_dt__update__tmp_h0).dtor_written, (_2_dt__update__tmp_h0).dtor_synced, (_2_dt__update__tmp_h0).dtor_mayPromise, (_2_dt__update__tmp_h0).dtor_committed, (_2_dt__update__tmp_h0).dtor_delivered, (_2_dt__update__tmp_h0).dtor_links, _3_dt__update_hrole_h0)))))) : (Reference.Models.Compiled.Zab.__default.WithStage(s, _0_p, Reference.Models.Compiled.Zab.Stage.create_Absent())));
           Reference.Models.Compiled.Zab._IServer _4_dt__update__tmp_h1 = _1_left;
           Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _5_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, _0_p, Reference.Models.Compiled.Zab.Link.create(Reference.Models.Compiled.Zab.Use.create_Fresh(), false, false));
           return Reference.Models.Compiled.Zab.Server.create((_4_dt__update__tmp_h1).dtor_self, (_4_dt__update__tmp_h1).dtor_listed, (_4_dt__update__tmp_h1).dtor_written, (_4_dt__update__tmp_h1).dtor_synced, (_4_dt__update__tmp_h1).dtor_mayPromise, (_4_dt__update__tmp_h1).dtor_committed, (_4_dt__update__tmp_h1).dtor_delivered, _5_dt__update_hlinks_h0, (_4_dt__update__tmp_h1).dtor_role);
@@ -566,7 +608,7 @@ namespace Reference.Models.Compiled.Zab {
         if (_source0.is_Decide) {
           Reference.Models.Compiled.Zab._IZxid _23_z = _source0.dtor_zxid;
           Reference.Models.Compiled.Zab._IServer _24_dt__update__tmp_h6 = s;
-          Reference.Models.Compiled.Zab._IRole _25_dt__update_hrole_h2 = ((((s).dtor_role).is_Leader) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let33_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let33_0, _26_dt__update__tmp_h7 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Phase.create_Broadcast(), _pat_let34_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(_pat_let34_0, _27_dt__update_hphase_h0 => Reference.Models.Compiled.Zab.Role.create_Leader(_27_dt__update_hphase_h0, (_26_dt__update__tmp_h7).dtor_learners)))))) : ((s).dtor_role));
+          Reference.Models.Compiled.Zab._IRole _25_dt__update_hrole_h2 = ((((s).dtor_role).is_Leader) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let35_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let35_0, _26_dt__update__tmp_h7 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Phase.create_Broadcast(), _pat_let36_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(_pat_let36_0, _27_dt__update_hphase_h0 => Reference.Models.Compiled.Zab.Role.create_Leader(_27_dt__update_hphase_h0, (_26_dt__update__tmp_h7).dtor_learners)))))) : ((s).dtor_role));
           Reference.Models.Compiled.Zab._IZxid _28_dt__update_hcommitted_h1 = Reference.Models.Compiled.Zab.__default.Max((s).dtor_committed, _23_z);
           return Reference.Models.Compiled.Zab.Server.create((_24_dt__update__tmp_h6).dtor_self, (_24_dt__update__tmp_h6).dtor_listed, (_24_dt__update__tmp_h6).dtor_written, (_24_dt__update__tmp_h6).dtor_synced, (_24_dt__update__tmp_h6).dtor_mayPromise, _28_dt__update_hcommitted_h1, (_24_dt__update__tmp_h6).dtor_delivered, (_24_dt__update__tmp_h6).dtor_links, _25_dt__update_hrole_h2);
         }
@@ -580,7 +622,7 @@ namespace Reference.Models.Compiled.Zab {
     {
       var _pat_let_tv0 = s;
       var _pat_let_tv1 = w;
-      Reference.Models.Compiled.Zab._IServer _0_t = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let35_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let35_0, _1_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.__default.Apply((_pat_let_tv0).dtor_written, _pat_let_tv1), _pat_let36_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(_pat_let36_0, _2_dt__update_hwritten_h0 => Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_listed, _2_dt__update_hwritten_h0, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, (_1_dt__update__tmp_h0).dtor_committed, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role)))));
+      Reference.Models.Compiled.Zab._IServer _0_t = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let37_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let37_0, _1_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.__default.Apply((_pat_let_tv0).dtor_written, _pat_let_tv1), _pat_let38_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(_pat_let38_0, _2_dt__update_hwritten_h0 => Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_listed, _2_dt__update_hwritten_h0, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, (_1_dt__update__tmp_h0).dtor_committed, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role)))));
       if (((w).is_AcceptEpoch) && (((w).dtor_epoch) > (((s).dtor_written).dtor_accepted))) {
         Reference.Models.Compiled.Zab._IServer _3_dt__update__tmp_h1 = _0_t;
         Reference.Models.Compiled.Zab._IRole _4_dt__update_hrole_h0 = Reference.Models.Compiled.Zab.Role.create_Looking();
@@ -588,11 +630,11 @@ namespace Reference.Models.Compiled.Zab {
         return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_listed, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, _5_dt__update_hmayPromise_h0, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h0);
       } else if ((((w).is_EnterEpoch) && (((s).dtor_role).is_Leader)) && (!(Reference.Models.Compiled.Zab.__default.HasBegun(s)))) {
         Reference.Models.Compiled.Zab._IServer _6_dt__update__tmp_h2 = _0_t;
-        Reference.Models.Compiled.Zab._IRole _7_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let37_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let37_0, _8_dt__update__tmp_h3 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Phase.create_Synchronization(), _pat_let38_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(_pat_let38_0, _9_dt__update_hphase_h0 => Reference.Models.Compiled.Zab.Role.create_Leader(_9_dt__update_hphase_h0, (_8_dt__update__tmp_h3).dtor_learners)))));
+        Reference.Models.Compiled.Zab._IRole _7_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let39_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let39_0, _8_dt__update__tmp_h3 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Phase.create_Synchronization(), _pat_let40_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(_pat_let40_0, _9_dt__update_hphase_h0 => Reference.Models.Compiled.Zab.Role.create_Leader(_9_dt__update_hphase_h0, (_8_dt__update__tmp_h3).dtor_learners)))));
         return Reference.Models.Compiled.Zab.Server.create((_6_dt__update__tmp_h2).dtor_self, (_6_dt__update__tmp_h2).dtor_listed, (_6_dt__update__tmp_h2).dtor_written, (_6_dt__update__tmp_h2).dtor_synced, (_6_dt__update__tmp_h2).dtor_mayPromise, (_6_dt__update__tmp_h2).dtor_committed, (_6_dt__update__tmp_h2).dtor_delivered, (_6_dt__update__tmp_h2).dtor_links, _7_dt__update_hrole_h1);
       } else if ((((s).dtor_role).is_Follower) && (object.Equals(((s).dtor_role).dtor_due, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(w)))) {
         Reference.Models.Compiled.Zab._IServer _10_dt__update__tmp_h4 = _0_t;
-        Reference.Models.Compiled.Zab._IRole _11_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let39_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let39_0, _12_dt__update__tmp_h5 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), _pat_let40_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let40_0, _13_dt__update_hdue_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_12_dt__update__tmp_h5).dtor_leader, (_12_dt__update__tmp_h5).dtor_copying, _13_dt__update_hdue_h0, (_12_dt__update__tmp_h5).dtor_snapshot, (_12_dt__update__tmp_h5).dtor_target)))));
+        Reference.Models.Compiled.Zab._IRole _11_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let41_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let41_0, _12_dt__update__tmp_h5 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), _pat_let42_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let42_0, _13_dt__update_hdue_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_12_dt__update__tmp_h5).dtor_leader, (_12_dt__update__tmp_h5).dtor_copying, _13_dt__update_hdue_h0, (_12_dt__update__tmp_h5).dtor_snapshot, (_12_dt__update__tmp_h5).dtor_target)))));
         return Reference.Models.Compiled.Zab.Server.create((_10_dt__update__tmp_h4).dtor_self, (_10_dt__update__tmp_h4).dtor_listed, (_10_dt__update__tmp_h4).dtor_written, (_10_dt__update__tmp_h4).dtor_synced, (_10_dt__update__tmp_h4).dtor_mayPromise, (_10_dt__update__tmp_h4).dtor_committed, (_10_dt__update__tmp_h4).dtor_delivered, (_10_dt__update__tmp_h4).dtor_links, _11_dt__update_hrole_h2);
       } else {
         return _0_t;
@@ -600,13 +642,18 @@ namespace Reference.Models.Compiled.Zab {
     }
     public static Reference.Models.Compiled.Zab._IServer Say(Reference.Models.Compiled.Zab._IServer s, BigInteger p, Reference.Models.Compiled.Zab._IMessage m)
     {
+      Reference.Models.Compiled.Zab._IStage _0_stage = (Reference.Models.Compiled.Zab.__default.LearnerOf(s, p)).dtor_stage;
       if ((m).is_NewEpoch) {
         return Reference.Models.Compiled.Zab.__default.WithStage(Reference.Models.Compiled.Zab.__default.WithUse(s, p, Reference.Models.Compiled.Zab.Use.create_Spent()), p, Reference.Models.Compiled.Zab.Stage.create_Asked());
+      } else if (Reference.Models.Compiled.Zab.__default.AsksForHistory(s, p, m)) {
+        Reference.Models.Compiled.Zab._IServer _1_dt__update__tmp_h0 = s;
+        Reference.Models.Compiled.Zab._IRole _2_dt__update_hrole_h0 = Reference.Models.Compiled.Zab.Role.create_CatchingUp(p, ((_0_stage).dtor_current).dtor_value, (_0_stage).dtor_history, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None());
+        return Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_listed, (_1_dt__update__tmp_h0).dtor_written, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, (_1_dt__update__tmp_h0).dtor_committed, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, _2_dt__update_hrole_h0);
       } else if ((m).is_AckEpoch) {
-        Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = Reference.Models.Compiled.Zab.__default.WithUse(s, p, Reference.Models.Compiled.Zab.Use.create_Spent());
-        Reference.Models.Compiled.Zab._IRole _1_dt__update_hrole_h0 = Reference.Models.Compiled.Zab.Role.create_Follower(p, false, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None(), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None());
-        bool _2_dt__update_hmayPromise_h0 = false;
-        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, _2_dt__update_hmayPromise_h0, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, (_0_dt__update__tmp_h0).dtor_links, _1_dt__update_hrole_h0);
+        Reference.Models.Compiled.Zab._IServer _3_dt__update__tmp_h1 = Reference.Models.Compiled.Zab.__default.WithUse(s, p, Reference.Models.Compiled.Zab.Use.create_Spent());
+        Reference.Models.Compiled.Zab._IRole _4_dt__update_hrole_h1 = Reference.Models.Compiled.Zab.Role.create_Follower(p, false, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None(), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None());
+        bool _5_dt__update_hmayPromise_h0 = false;
+        return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_listed, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, _5_dt__update_hmayPromise_h0, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h1);
       } else if ((((m).is_Trunc) || ((m).is_Snap)) || ((m).is_Propose)) {
         return Reference.Models.Compiled.Zab.__default.WithStage(s, p, Reference.Models.Compiled.Zab.Stage.create_SentUpTo((m).dtor_zxid));
       } else {
@@ -615,18 +662,30 @@ namespace Reference.Models.Compiled.Zab {
     }
     public static Reference.Models.Compiled.Zab._IServer Hear(Reference.Models.Compiled.Zab._IServer s, BigInteger p, Reference.Models.Compiled.Zab._IMessage m)
     {
+      var _pat_let_tv0 = m;
+      var _pat_let_tv1 = m;
+      var _pat_let_tv2 = m;
+      var _pat_let_tv3 = m;
       if ((m).is_NeverAccepted) {
         Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = s;
-        Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _1_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let41_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let41_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(true, _pat_let42_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(_pat_let42_0, _3_dt__update_hneverAccepted_h0 => Reference.Models.Compiled.Zab.Link.create((_2_dt__update__tmp_h1).dtor_use, _3_dt__update_hneverAccepted_h0, (_2_dt__update__tmp_h1).dtor_hasVote))))));
+        Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _1_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let43_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let43_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(true, _pat_let44_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(_pat_let44_0, _3_dt__update_hneverAccepted_h0 => Reference.Models.Compiled.Zab.Link.create((_2_dt__update__tmp_h1).dtor_use, _3_dt__update_hneverAccepted_h0, (_2_dt__update__tmp_h1).dtor_hasVote))))));
         return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, _1_dt__update_hlinks_h0, (_0_dt__update__tmp_h0).dtor_role);
       } else if ((m).is_HasVote) {
         Reference.Models.Compiled.Zab._IServer _4_dt__update__tmp_h2 = s;
-        Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _5_dt__update_hlinks_h1 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let43_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let43_0, _6_dt__update__tmp_h3 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(true, _pat_let44_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(_pat_let44_0, _7_dt__update_hhasVote_h0 => Reference.Models.Compiled.Zab.Link.create((_6_dt__update__tmp_h3).dtor_use, (_6_dt__update__tmp_h3).dtor_neverAccepted, _7_dt__update_hhasVote_h0))))));
+        Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _5_dt__update_hlinks_h1 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let45_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let45_0, _6_dt__update__tmp_h3 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(true, _pat_let46_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(_pat_let46_0, _7_dt__update_hhasVote_h0 => Reference.Models.Compiled.Zab.Link.create((_6_dt__update__tmp_h3).dtor_use, (_6_dt__update__tmp_h3).dtor_neverAccepted, _7_dt__update_hhasVote_h0))))));
         return Reference.Models.Compiled.Zab.Server.create((_4_dt__update__tmp_h2).dtor_self, (_4_dt__update__tmp_h2).dtor_listed, (_4_dt__update__tmp_h2).dtor_written, (_4_dt__update__tmp_h2).dtor_synced, (_4_dt__update__tmp_h2).dtor_mayPromise, (_4_dt__update__tmp_h2).dtor_committed, (_4_dt__update__tmp_h2).dtor_delivered, _5_dt__update_hlinks_h1, (_4_dt__update__tmp_h2).dtor_role);
       } else if (((m).is_NewEpoch) && (((((s).dtor_links).Select(p)).dtor_use).is_Fresh)) {
         return Reference.Models.Compiled.Zab.__default.WithUse(s, p, Reference.Models.Compiled.Zab.Use.create_Invited((m).dtor_epoch));
       } else if (Reference.Models.Compiled.Zab.__default.Follows(s, p)) {
         return Reference.Models.Compiled.Zab.__default.HearLeader(s, m);
+      } else if ((Reference.Models.Compiled.Zab.__default.HasDonor(s, p)) && ((m).is_Snap)) {
+        Reference.Models.Compiled.Zab._IServer _8_dt__update__tmp_h4 = s;
+        Reference.Models.Compiled.Zab._IRole _9_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let47_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let47_0, _10_dt__update__tmp_h5 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_InstallSnapshot((_pat_let_tv0).dtor_zxid, (_pat_let_tv1).dtor_members)), _pat_let48_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let48_0, _11_dt__update_hcame_h0 => Reference.Models.Compiled.Zab.Role.create_CatchingUp((_10_dt__update__tmp_h5).dtor_donor, (_10_dt__update__tmp_h5).dtor_current, (_10_dt__update__tmp_h5).dtor_history, _11_dt__update_hcame_h0)))));
+        return Reference.Models.Compiled.Zab.Server.create((_8_dt__update__tmp_h4).dtor_self, (_8_dt__update__tmp_h4).dtor_listed, (_8_dt__update__tmp_h4).dtor_written, (_8_dt__update__tmp_h4).dtor_synced, (_8_dt__update__tmp_h4).dtor_mayPromise, (_8_dt__update__tmp_h4).dtor_committed, (_8_dt__update__tmp_h4).dtor_delivered, (_8_dt__update__tmp_h4).dtor_links, _9_dt__update_hrole_h0);
+      } else if ((Reference.Models.Compiled.Zab.__default.HasDonor(s, p)) && ((m).is_Propose)) {
+        Reference.Models.Compiled.Zab._IServer _12_dt__update__tmp_h6 = s;
+        Reference.Models.Compiled.Zab._IRole _13_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let49_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let49_0, _14_dt__update__tmp_h7 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Append((_pat_let_tv2).dtor_zxid, (_pat_let_tv3).dtor_change)), _pat_let50_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let50_0, _15_dt__update_hcame_h1 => Reference.Models.Compiled.Zab.Role.create_CatchingUp((_14_dt__update__tmp_h7).dtor_donor, (_14_dt__update__tmp_h7).dtor_current, (_14_dt__update__tmp_h7).dtor_history, _15_dt__update_hcame_h1)))));
+        return Reference.Models.Compiled.Zab.Server.create((_12_dt__update__tmp_h6).dtor_self, (_12_dt__update__tmp_h6).dtor_listed, (_12_dt__update__tmp_h6).dtor_written, (_12_dt__update__tmp_h6).dtor_synced, (_12_dt__update__tmp_h6).dtor_mayPromise, (_12_dt__update__tmp_h6).dtor_committed, (_12_dt__update__tmp_h6).dtor_delivered, (_12_dt__update__tmp_h6).dtor_links, _13_dt__update_hrole_h1);
       } else if (!(((Reference.Models.Compiled.Zab.__default.LearnerOf(s, p)).dtor_stage).is_Absent)) {
         return Reference.Models.Compiled.Zab.__default.WithLearner(s, p, Reference.Models.Compiled.Zab.__default.HearLearner(s, p, m));
       } else {
@@ -651,19 +710,19 @@ namespace Reference.Models.Compiled.Zab {
         return Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_listed, (_1_dt__update__tmp_h0).dtor_written, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, _2_dt__update_hcommitted_h0, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role);
       } else if (((m).is_Trunc) && (!((_0_r).dtor_copying))) {
         Reference.Models.Compiled.Zab._IServer _3_dt__update__tmp_h1 = s;
-        Reference.Models.Compiled.Zab._IRole _4_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let45_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let45_0, _5_dt__update__tmp_h2 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(((object.Equals((_pat_let_tv1).dtor_zxid, Reference.Models.Compiled.Zab.__default.Last(_pat_let_tv2))) ? (Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None()) : (Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Truncate((_pat_let_tv0).dtor_zxid)))), _pat_let46_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let46_0, _6_dt__update_hdue_h0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let47_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let47_0, _7_dt__update_hcopying_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_5_dt__update__tmp_h2).dtor_leader, _7_dt__update_hcopying_h0, _6_dt__update_hdue_h0, (_5_dt__update__tmp_h2).dtor_snapshot, (_5_dt__update__tmp_h2).dtor_target)))))));
+        Reference.Models.Compiled.Zab._IRole _4_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let51_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let51_0, _5_dt__update__tmp_h2 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(((object.Equals((_pat_let_tv1).dtor_zxid, Reference.Models.Compiled.Zab.__default.Last(_pat_let_tv2))) ? (Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None()) : (Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Truncate((_pat_let_tv0).dtor_zxid)))), _pat_let52_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let52_0, _6_dt__update_hdue_h0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let53_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let53_0, _7_dt__update_hcopying_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_5_dt__update__tmp_h2).dtor_leader, _7_dt__update_hcopying_h0, _6_dt__update_hdue_h0, (_5_dt__update__tmp_h2).dtor_snapshot, (_5_dt__update__tmp_h2).dtor_target)))))));
         return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_listed, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, (_3_dt__update__tmp_h1).dtor_mayPromise, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h0);
       } else if (((m).is_Snap) && (!((_0_r).dtor_copying))) {
         Reference.Models.Compiled.Zab._IServer _8_dt__update__tmp_h3 = s;
-        Reference.Models.Compiled.Zab._IRole _9_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let48_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let48_0, _10_dt__update__tmp_h4 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv3).dtor_zxid), _pat_let49_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let49_0, _11_dt__update_hsnapshot_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_InstallSnapshot((_pat_let_tv4).dtor_zxid, (_pat_let_tv5).dtor_members)), _pat_let50_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let50_0, _12_dt__update_hdue_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let51_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let51_0, _13_dt__update_hcopying_h1 => Reference.Models.Compiled.Zab.Role.create_Follower((_10_dt__update__tmp_h4).dtor_leader, _13_dt__update_hcopying_h1, _12_dt__update_hdue_h1, _11_dt__update_hsnapshot_h0, (_10_dt__update__tmp_h4).dtor_target)))))))));
+        Reference.Models.Compiled.Zab._IRole _9_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let54_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let54_0, _10_dt__update__tmp_h4 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv3).dtor_zxid), _pat_let55_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let55_0, _11_dt__update_hsnapshot_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_InstallSnapshot((_pat_let_tv4).dtor_zxid, (_pat_let_tv5).dtor_members)), _pat_let56_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let56_0, _12_dt__update_hdue_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let57_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let57_0, _13_dt__update_hcopying_h1 => Reference.Models.Compiled.Zab.Role.create_Follower((_10_dt__update__tmp_h4).dtor_leader, _13_dt__update_hcopying_h1, _12_dt__update_hdue_h1, _11_dt__update_hsnapshot_h0, (_10_dt__update__tmp_h4).dtor_target)))))))));
         return Reference.Models.Compiled.Zab.Server.create((_8_dt__update__tmp_h3).dtor_self, (_8_dt__update__tmp_h3).dtor_listed, (_8_dt__update__tmp_h3).dtor_written, (_8_dt__update__tmp_h3).dtor_synced, (_8_dt__update__tmp_h3).dtor_mayPromise, (_8_dt__update__tmp_h3).dtor_committed, (_8_dt__update__tmp_h3).dtor_delivered, (_8_dt__update__tmp_h3).dtor_links, _9_dt__update_hrole_h1);
       } else if ((((m).is_Propose) && ((_0_r).dtor_copying)) && (((_0_r).dtor_due).is_None)) {
         Reference.Models.Compiled.Zab._IServer _14_dt__update__tmp_h5 = s;
-        Reference.Models.Compiled.Zab._IRole _15_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let52_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let52_0, _16_dt__update__tmp_h6 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Append((_pat_let_tv6).dtor_zxid, (_pat_let_tv7).dtor_change)), _pat_let53_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let53_0, _17_dt__update_hdue_h2 => Reference.Models.Compiled.Zab.Role.create_Follower((_16_dt__update__tmp_h6).dtor_leader, (_16_dt__update__tmp_h6).dtor_copying, _17_dt__update_hdue_h2, (_16_dt__update__tmp_h6).dtor_snapshot, (_16_dt__update__tmp_h6).dtor_target)))));
+        Reference.Models.Compiled.Zab._IRole _15_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let58_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let58_0, _16_dt__update__tmp_h6 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Append((_pat_let_tv6).dtor_zxid, (_pat_let_tv7).dtor_change)), _pat_let59_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let59_0, _17_dt__update_hdue_h2 => Reference.Models.Compiled.Zab.Role.create_Follower((_16_dt__update__tmp_h6).dtor_leader, (_16_dt__update__tmp_h6).dtor_copying, _17_dt__update_hdue_h2, (_16_dt__update__tmp_h6).dtor_snapshot, (_16_dt__update__tmp_h6).dtor_target)))));
         return Reference.Models.Compiled.Zab.Server.create((_14_dt__update__tmp_h5).dtor_self, (_14_dt__update__tmp_h5).dtor_listed, (_14_dt__update__tmp_h5).dtor_written, (_14_dt__update__tmp_h5).dtor_synced, (_14_dt__update__tmp_h5).dtor_mayPromise, (_14_dt__update__tmp_h5).dtor_committed, (_14_dt__update__tmp_h5).dtor_delivered, (_14_dt__update__tmp_h5).dtor_links, _15_dt__update_hrole_h2);
       } else if (((object.Equals(m, Reference.Models.Compiled.Zab.Message.create_NewLeader(Reference.Models.Compiled.Zab.__default.Last(s)))) && ((_0_r).dtor_copying)) && (((_0_r).dtor_due).is_None)) {
         Reference.Models.Compiled.Zab._IServer _18_dt__update__tmp_h7 = s;
-        Reference.Models.Compiled.Zab._IRole _19_dt__update_hrole_h3 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let54_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let54_0, _20_dt__update__tmp_h8 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv8).dtor_zxid), _pat_let55_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let55_0, _21_dt__update_htarget_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_20_dt__update__tmp_h8).dtor_leader, (_20_dt__update__tmp_h8).dtor_copying, (_20_dt__update__tmp_h8).dtor_due, (_20_dt__update__tmp_h8).dtor_snapshot, _21_dt__update_htarget_h0)))));
+        Reference.Models.Compiled.Zab._IRole _19_dt__update_hrole_h3 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let60_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let60_0, _20_dt__update__tmp_h8 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv8).dtor_zxid), _pat_let61_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let61_0, _21_dt__update_htarget_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_20_dt__update__tmp_h8).dtor_leader, (_20_dt__update__tmp_h8).dtor_copying, (_20_dt__update__tmp_h8).dtor_due, (_20_dt__update__tmp_h8).dtor_snapshot, _21_dt__update_htarget_h0)))));
         return Reference.Models.Compiled.Zab.Server.create((_18_dt__update__tmp_h7).dtor_self, (_18_dt__update__tmp_h7).dtor_listed, (_18_dt__update__tmp_h7).dtor_written, (_18_dt__update__tmp_h7).dtor_synced, (_18_dt__update__tmp_h7).dtor_mayPromise, (_18_dt__update__tmp_h7).dtor_committed, (_18_dt__update__tmp_h7).dtor_delivered, (_18_dt__update__tmp_h7).dtor_links, _19_dt__update_hrole_h3);
       } else if ((((m).is_Trunc) || ((m).is_Snap)) || ((m).is_Propose)) {
         Reference.Models.Compiled.Zab._IServer _22_dt__update__tmp_h9 = s;
@@ -680,7 +739,7 @@ namespace Reference.Models.Compiled.Zab {
         bool _1_counts = ((m).dtor_promised) && (Reference.Models.Compiled.Zab.__default.NoMoreRecent((m).dtor_current, ((m).dtor_history).dtor_last, ((s).dtor_written).dtor_current, Reference.Models.Compiled.Zab.__default.Last(s)));
         Reference.Models.Compiled.Zab._ILearner _2_dt__update__tmp_h0 = _0_l;
         bool _3_dt__update_hpromised_h0 = ((_0_l).dtor_promised) || (_1_counts);
-        Reference.Models.Compiled.Zab._IStage _4_dt__update_hstage_h0 = Reference.Models.Compiled.Zab.Stage.create_Answered((m).dtor_history);
+        Reference.Models.Compiled.Zab._IStage _4_dt__update_hstage_h0 = Reference.Models.Compiled.Zab.Stage.create_Answered((m).dtor_history, (((m).dtor_promised) ? (Reference.Models.Compiled.Zab.Option<BigInteger>.create_Some((m).dtor_current)) : (Reference.Models.Compiled.Zab.Option<BigInteger>.create_None())));
         return Reference.Models.Compiled.Zab.Learner.create(_4_dt__update_hstage_h0, _3_dt__update_hpromised_h0, (_2_dt__update__tmp_h0).dtor_stores);
       } else if (((m).is_Ack) || (((m).is_AckNewLeader) && ((((s).dtor_links).Select(p)).dtor_hasVote))) {
         Reference.Models.Compiled.Zab._ILearner _5_dt__update__tmp_h1 = _0_l;
@@ -696,6 +755,25 @@ namespace Reference.Models.Compiled.Zab {
     public static bool Follows(Reference.Models.Compiled.Zab._IServer s, BigInteger p)
     {
       return (((s).dtor_role).is_Follower) && ((((s).dtor_role).dtor_leader) == (p));
+    }
+    public static bool HasDonor(Reference.Models.Compiled.Zab._IServer s, BigInteger p)
+    {
+      return (((s).dtor_role).is_CatchingUp) && ((((s).dtor_role).dtor_donor) == (p));
+    }
+    public static bool AsksForHistory(Reference.Models.Compiled.Zab._IServer s, BigInteger p, Reference.Models.Compiled.Zab._IMessage m)
+    {
+      return (((m).is_AckEpoch) && (((Reference.Models.Compiled.Zab.__default.LearnerOf(s, p)).dtor_stage).is_Answered)) && ((((Reference.Models.Compiled.Zab.__default.LearnerOf(s, p)).dtor_stage).dtor_current).is_Some);
+    }
+    public static bool Donates(Reference.Models.Compiled.Zab._IServer s, BigInteger p, Reference.Models.Compiled.Zab._IMessage m)
+    {
+      return ((Reference.Models.Compiled.Zab.__default.Follows(s, p)) && (!(((s).dtor_role).dtor_copying))) && (((((m).is_Trunc) || ((m).is_Snap)) || ((m).is_Propose)) || ((m).is_NewLeader));
+    }
+    public static bool Copies(Reference.Models.Compiled.Zab._IWrite w) {
+      return (!((w).is_AcceptEpoch)) && (!((w).is_GainVote));
+    }
+    public static bool HasGotSnapshot(Reference.Models.Compiled.Zab._IRole r, Reference.Models.Compiled.Zab._IZxid z)
+    {
+      return (((r).is_Follower) && (object.Equals((r).dtor_snapshot, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some(z)))) || (((((r).is_CatchingUp) && (((r).dtor_came).is_Some)) && ((((r).dtor_came).dtor_value).is_InstallSnapshot)) && (object.Equals((((r).dtor_came).dtor_value).dtor_zxid, z)));
     }
     public static bool HasBegun(Reference.Models.Compiled.Zab._IServer s) {
       return (((s).dtor_role).is_Leader) && (!((((s).dtor_role).dtor_phase).is_Discovery));
@@ -714,6 +792,11 @@ namespace Reference.Models.Compiled.Zab {
     public static bool AreInForce(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IMembers m, Reference.Models.Compiled.Zab._IZxid z)
     {
       return Reference.Models.Compiled.Zab.__default.IsTopOf(Reference.Models.Compiled.Zab.Roster.create_Roster(m, Reference.Models.Compiled.Zab.Roster.create_Hidden()), Reference.Models.Compiled.Zab.__default.UpTo(((s).dtor_written).dtor_roster, z));
+    }
+    public static bool IsChangeAt(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> change, Reference.Models.Compiled.Zab._IZxid z)
+    {
+      Reference.Models.Compiled.Zab._IRoster _0_roster = Reference.Models.Compiled.Zab.__default.UpTo(((s).dtor_written).dtor_roster, z);
+      return ((_0_roster).is_Roster) && (object.Equals(change, Reference.Models.Compiled.Zab.__default.ChangeAt((_0_roster).dtor_members, z)));
     }
     public static bool HasQuorum(Reference.Models.Compiled.Zab._IServer s, Func<BigInteger, bool> counts)
     {
@@ -790,7 +873,7 @@ namespace Reference.Models.Compiled.Zab {
     }
     public static bool LearnerWithin(Reference.Models.Compiled.Zab._ILearner a, Reference.Models.Compiled.Zab._ILearner b)
     {
-      return (((object.Equals((a).dtor_stage, (b).dtor_stage)) || (((a).dtor_stage).is_Absent)) && (!((a).dtor_promised) || ((b).dtor_promised))) && (!(((a).dtor_stores).is_Some) || (Reference.Models.Compiled.Zab.__default.Reaches((b).dtor_stores, ((a).dtor_stores).dtor_value)));
+      return ((((object.Equals((a).dtor_stage, (b).dtor_stage)) || (((a).dtor_stage).is_Absent)) || ((((b).dtor_stage).is_Answered) && (object.Equals((a).dtor_stage, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IStage, Reference.Models.Compiled.Zab._IStage>((b).dtor_stage, _pat_let62_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IStage, Reference.Models.Compiled.Zab._IStage>(_pat_let62_0, _0_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<BigInteger>, Reference.Models.Compiled.Zab._IStage>(Reference.Models.Compiled.Zab.Option<BigInteger>.create_None(), _pat_let63_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<BigInteger>, Reference.Models.Compiled.Zab._IStage>(_pat_let63_0, _1_dt__update_hcurrent_h0 => Reference.Models.Compiled.Zab.Stage.create_Answered((_0_dt__update__tmp_h0).dtor_history, _1_dt__update_hcurrent_h0))))))))) && (!((a).dtor_promised) || ((b).dtor_promised))) && (!(((a).dtor_stores).is_Some) || (Reference.Models.Compiled.Zab.__default.Reaches((b).dtor_stores, ((a).dtor_stores).dtor_value)));
     }
     public static Reference.Models.Compiled.Zab._ILearner LearnerOf(Reference.Models.Compiled.Zab._IServer s, BigInteger p)
     {
@@ -807,7 +890,7 @@ namespace Reference.Models.Compiled.Zab {
       var _pat_let_tv2 = l;
       if ((((s).dtor_role).is_Leader) && ((p) < (new BigInteger((((s).dtor_role).dtor_learners).Count)))) {
         Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = s;
-        Reference.Models.Compiled.Zab._IRole _1_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let56_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let56_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner>, Reference.Models.Compiled.Zab._IRole>(Dafny.Sequence<Reference.Models.Compiled.Zab._ILearner>.Update(((_pat_let_tv0).dtor_role).dtor_learners, _pat_let_tv1, _pat_let_tv2), _pat_let57_0 => Dafny.Helpers.Let<Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner>, Reference.Models.Compiled.Zab._IRole>(_pat_let57_0, _3_dt__update_hlearners_h0 => Reference.Models.Compiled.Zab.Role.create_Leader((_2_dt__update__tmp_h1).dtor_phase, _3_dt__update_hlearners_h0)))));
+        Reference.Models.Compiled.Zab._IRole _1_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let64_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let64_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner>, Reference.Models.Compiled.Zab._IRole>(Dafny.Sequence<Reference.Models.Compiled.Zab._ILearner>.Update(((_pat_let_tv0).dtor_role).dtor_learners, _pat_let_tv1, _pat_let_tv2), _pat_let65_0 => Dafny.Helpers.Let<Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner>, Reference.Models.Compiled.Zab._IRole>(_pat_let65_0, _3_dt__update_hlearners_h0 => Reference.Models.Compiled.Zab.Role.create_Leader((_2_dt__update__tmp_h1).dtor_phase, _3_dt__update_hlearners_h0)))));
         return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, (_0_dt__update__tmp_h0).dtor_links, _1_dt__update_hrole_h0);
       } else {
         return s;
@@ -816,13 +899,13 @@ namespace Reference.Models.Compiled.Zab {
     public static Reference.Models.Compiled.Zab._IServer WithStage(Reference.Models.Compiled.Zab._IServer s, BigInteger p, Reference.Models.Compiled.Zab._IStage stage)
     {
       var _pat_let_tv0 = stage;
-      return Reference.Models.Compiled.Zab.__default.WithLearner(s, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILearner, Reference.Models.Compiled.Zab._ILearner>(Reference.Models.Compiled.Zab.__default.LearnerOf(s, p), _pat_let58_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILearner, Reference.Models.Compiled.Zab._ILearner>(_pat_let58_0, _0_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IStage, Reference.Models.Compiled.Zab._ILearner>(_pat_let_tv0, _pat_let59_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IStage, Reference.Models.Compiled.Zab._ILearner>(_pat_let59_0, _1_dt__update_hstage_h0 => Reference.Models.Compiled.Zab.Learner.create(_1_dt__update_hstage_h0, (_0_dt__update__tmp_h0).dtor_promised, (_0_dt__update__tmp_h0).dtor_stores))))));
+      return Reference.Models.Compiled.Zab.__default.WithLearner(s, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILearner, Reference.Models.Compiled.Zab._ILearner>(Reference.Models.Compiled.Zab.__default.LearnerOf(s, p), _pat_let66_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILearner, Reference.Models.Compiled.Zab._ILearner>(_pat_let66_0, _0_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IStage, Reference.Models.Compiled.Zab._ILearner>(_pat_let_tv0, _pat_let67_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IStage, Reference.Models.Compiled.Zab._ILearner>(_pat_let67_0, _1_dt__update_hstage_h0 => Reference.Models.Compiled.Zab.Learner.create(_1_dt__update_hstage_h0, (_0_dt__update__tmp_h0).dtor_promised, (_0_dt__update__tmp_h0).dtor_stores))))));
     }
     public static Reference.Models.Compiled.Zab._IServer WithUse(Reference.Models.Compiled.Zab._IServer s, BigInteger p, Reference.Models.Compiled.Zab._IUse use)
     {
       var _pat_let_tv0 = use;
       Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = s;
-      Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _1_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let60_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let60_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IUse, Reference.Models.Compiled.Zab._ILink>(_pat_let_tv0, _pat_let61_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IUse, Reference.Models.Compiled.Zab._ILink>(_pat_let61_0, _3_dt__update_huse_h0 => Reference.Models.Compiled.Zab.Link.create(_3_dt__update_huse_h0, (_2_dt__update__tmp_h1).dtor_neverAccepted, (_2_dt__update__tmp_h1).dtor_hasVote))))));
+      Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _1_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let68_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let68_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IUse, Reference.Models.Compiled.Zab._ILink>(_pat_let_tv0, _pat_let69_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IUse, Reference.Models.Compiled.Zab._ILink>(_pat_let69_0, _3_dt__update_huse_h0 => Reference.Models.Compiled.Zab.Link.create(_3_dt__update_huse_h0, (_2_dt__update__tmp_h1).dtor_neverAccepted, (_2_dt__update__tmp_h1).dtor_hasVote))))));
       return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, _1_dt__update_hlinks_h0, (_0_dt__update__tmp_h0).dtor_role);
     }
     public static Reference.Models.Compiled.Zab._IZxid Zero { get {
@@ -2206,6 +2289,7 @@ namespace Reference.Models.Compiled.Zab {
     bool is_Answered { get; }
     bool is_SentUpTo { get; }
     Reference.Models.Compiled.Zab._IHistory dtor_history { get; }
+    Reference.Models.Compiled.Zab._IOption<BigInteger> dtor_current { get; }
     Reference.Models.Compiled.Zab._IZxid dtor_zxid { get; }
     _IStage DowncastClone();
   }
@@ -2226,8 +2310,8 @@ namespace Reference.Models.Compiled.Zab {
     public static _IStage create_Asked() {
       return new Stage_Asked();
     }
-    public static _IStage create_Answered(Reference.Models.Compiled.Zab._IHistory history) {
-      return new Stage_Answered(history);
+    public static _IStage create_Answered(Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IOption<BigInteger> current) {
+      return new Stage_Answered(history, current);
     }
     public static _IStage create_SentUpTo(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Stage_SentUpTo(zxid);
@@ -2240,6 +2324,12 @@ namespace Reference.Models.Compiled.Zab {
       get {
         var d = this;
         return ((Stage_Answered)d)._history;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IOption<BigInteger> dtor_current {
+      get {
+        var d = this;
+        return ((Stage_Answered)d)._current;
       }
     }
     public Reference.Models.Compiled.Zab._IZxid dtor_zxid {
@@ -2294,27 +2384,32 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Stage_Answered : Stage {
     public readonly Reference.Models.Compiled.Zab._IHistory _history;
-    public Stage_Answered(Reference.Models.Compiled.Zab._IHistory history) : base() {
+    public readonly Reference.Models.Compiled.Zab._IOption<BigInteger> _current;
+    public Stage_Answered(Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IOption<BigInteger> current) : base() {
       this._history = history;
+      this._current = current;
     }
     public override _IStage DowncastClone() {
       if (this is _IStage dt) { return dt; }
-      return new Stage_Answered(_history);
+      return new Stage_Answered(_history, _current);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Stage_Answered;
-      return oth != null && object.Equals(this._history, oth._history);
+      return oth != null && object.Equals(this._history, oth._history) && object.Equals(this._current, oth._current);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 2;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._history));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._current));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Zab.Stage.Answered";
       s += "(";
       s += Dafny.Helpers.ToString(this._history);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._current);
       s += ")";
       return s;
     }
@@ -2528,6 +2623,7 @@ namespace Reference.Models.Compiled.Zab {
     bool is_Looking { get; }
     bool is_Follower { get; }
     bool is_Leader { get; }
+    bool is_CatchingUp { get; }
     BigInteger dtor_leader { get; }
     bool dtor_copying { get; }
     Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite> dtor_due { get; }
@@ -2535,6 +2631,10 @@ namespace Reference.Models.Compiled.Zab {
     Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid> dtor_target { get; }
     Reference.Models.Compiled.Zab._IPhase dtor_phase { get; }
     Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner> dtor_learners { get; }
+    BigInteger dtor_donor { get; }
+    BigInteger dtor_current { get; }
+    Reference.Models.Compiled.Zab._IHistory dtor_history { get; }
+    Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite> dtor_came { get; }
     _IRole DowncastClone();
   }
   internal abstract class Role : _IRole {
@@ -2557,9 +2657,13 @@ namespace Reference.Models.Compiled.Zab {
     public static _IRole create_Leader(Reference.Models.Compiled.Zab._IPhase phase, Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner> learners) {
       return new Role_Leader(phase, learners);
     }
+    public static _IRole create_CatchingUp(BigInteger donor, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite> came) {
+      return new Role_CatchingUp(donor, current, history, came);
+    }
     public bool is_Looking { get { return this is Role_Looking; } }
     public bool is_Follower { get { return this is Role_Follower; } }
     public bool is_Leader { get { return this is Role_Leader; } }
+    public bool is_CatchingUp { get { return this is Role_CatchingUp; } }
     public BigInteger dtor_leader {
       get {
         var d = this;
@@ -2600,6 +2704,30 @@ namespace Reference.Models.Compiled.Zab {
       get {
         var d = this;
         return ((Role_Leader)d)._learners;
+      }
+    }
+    public BigInteger dtor_donor {
+      get {
+        var d = this;
+        return ((Role_CatchingUp)d)._donor;
+      }
+    }
+    public BigInteger dtor_current {
+      get {
+        var d = this;
+        return ((Role_CatchingUp)d)._current;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IHistory dtor_history {
+      get {
+        var d = this;
+        return ((Role_CatchingUp)d)._history;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite> dtor_came {
+      get {
+        var d = this;
+        return ((Role_CatchingUp)d)._came;
       }
     }
     public abstract _IRole DowncastClone();
@@ -2700,6 +2828,48 @@ namespace Reference.Models.Compiled.Zab {
       s += Dafny.Helpers.ToString(this._phase);
       s += ", ";
       s += Dafny.Helpers.ToString(this._learners);
+      s += ")";
+      return s;
+    }
+  }
+  internal class Role_CatchingUp : Role {
+    public readonly BigInteger _donor;
+    public readonly BigInteger _current;
+    public readonly Reference.Models.Compiled.Zab._IHistory _history;
+    public readonly Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite> _came;
+    public Role_CatchingUp(BigInteger donor, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite> came) : base() {
+      this._donor = donor;
+      this._current = current;
+      this._history = history;
+      this._came = came;
+    }
+    public override _IRole DowncastClone() {
+      if (this is _IRole dt) { return dt; }
+      return new Role_CatchingUp(_donor, _current, _history, _came);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Role_CatchingUp;
+      return oth != null && this._donor == oth._donor && this._current == oth._current && object.Equals(this._history, oth._history) && object.Equals(this._came, oth._came);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 3;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._donor));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._current));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._history));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._came));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Role.CatchingUp";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._donor);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._current);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._history);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._came);
       s += ")";
       return s;
     }
@@ -3358,6 +3528,16 @@ namespace Reference.Models.Compiled.Zab {
     bool is_SendsMembers { get; }
     bool is_SendsChange { get; }
     bool is_RemembersMembers { get; }
+    bool is_DonatesOwnSnapshot { get; }
+    bool is_DonatesOwnHistory { get; }
+    bool is_CatchesUpForwards { get; }
+    bool is_AdoptsEpochLast { get; }
+    bool is_CutsAtCommonPoint { get; }
+    bool is_KeepsDelivered { get; }
+    bool is_CopiesDonor { get; }
+    bool is_CopiesWithoutGap { get; }
+    bool is_CopiesLaterSnapshot { get; }
+    bool is_RemembersDonor { get; }
     _IGuard DowncastClone();
   }
   internal abstract class Guard : _IGuard {
@@ -3524,6 +3704,36 @@ namespace Reference.Models.Compiled.Zab {
     public static _IGuard create_RemembersMembers() {
       return new Guard_RemembersMembers();
     }
+    public static _IGuard create_DonatesOwnSnapshot() {
+      return new Guard_DonatesOwnSnapshot();
+    }
+    public static _IGuard create_DonatesOwnHistory() {
+      return new Guard_DonatesOwnHistory();
+    }
+    public static _IGuard create_CatchesUpForwards() {
+      return new Guard_CatchesUpForwards();
+    }
+    public static _IGuard create_AdoptsEpochLast() {
+      return new Guard_AdoptsEpochLast();
+    }
+    public static _IGuard create_CutsAtCommonPoint() {
+      return new Guard_CutsAtCommonPoint();
+    }
+    public static _IGuard create_KeepsDelivered() {
+      return new Guard_KeepsDelivered();
+    }
+    public static _IGuard create_CopiesDonor() {
+      return new Guard_CopiesDonor();
+    }
+    public static _IGuard create_CopiesWithoutGap() {
+      return new Guard_CopiesWithoutGap();
+    }
+    public static _IGuard create_CopiesLaterSnapshot() {
+      return new Guard_CopiesLaterSnapshot();
+    }
+    public static _IGuard create_RemembersDonor() {
+      return new Guard_RemembersDonor();
+    }
     public bool is_Allowed { get { return this is Guard_Allowed; } }
     public bool is_StandsOnce { get { return this is Guard_StandsOnce; } }
     public bool is_StandsOnDisk { get { return this is Guard_StandsOnDisk; } }
@@ -3575,6 +3785,16 @@ namespace Reference.Models.Compiled.Zab {
     public bool is_SendsMembers { get { return this is Guard_SendsMembers; } }
     public bool is_SendsChange { get { return this is Guard_SendsChange; } }
     public bool is_RemembersMembers { get { return this is Guard_RemembersMembers; } }
+    public bool is_DonatesOwnSnapshot { get { return this is Guard_DonatesOwnSnapshot; } }
+    public bool is_DonatesOwnHistory { get { return this is Guard_DonatesOwnHistory; } }
+    public bool is_CatchesUpForwards { get { return this is Guard_CatchesUpForwards; } }
+    public bool is_AdoptsEpochLast { get { return this is Guard_AdoptsEpochLast; } }
+    public bool is_CutsAtCommonPoint { get { return this is Guard_CutsAtCommonPoint; } }
+    public bool is_KeepsDelivered { get { return this is Guard_KeepsDelivered; } }
+    public bool is_CopiesDonor { get { return this is Guard_CopiesDonor; } }
+    public bool is_CopiesWithoutGap { get { return this is Guard_CopiesWithoutGap; } }
+    public bool is_CopiesLaterSnapshot { get { return this is Guard_CopiesLaterSnapshot; } }
+    public bool is_RemembersDonor { get { return this is Guard_RemembersDonor; } }
     public static System.Collections.Generic.IEnumerable<_IGuard> AllSingletonConstructors {
       get {
         yield return Guard.create_Allowed();
@@ -3628,6 +3848,16 @@ namespace Reference.Models.Compiled.Zab {
         yield return Guard.create_SendsMembers();
         yield return Guard.create_SendsChange();
         yield return Guard.create_RemembersMembers();
+        yield return Guard.create_DonatesOwnSnapshot();
+        yield return Guard.create_DonatesOwnHistory();
+        yield return Guard.create_CatchesUpForwards();
+        yield return Guard.create_AdoptsEpochLast();
+        yield return Guard.create_CutsAtCommonPoint();
+        yield return Guard.create_KeepsDelivered();
+        yield return Guard.create_CopiesDonor();
+        yield return Guard.create_CopiesWithoutGap();
+        yield return Guard.create_CopiesLaterSnapshot();
+        yield return Guard.create_RemembersDonor();
       }
     }
     public abstract _IGuard DowncastClone();
@@ -4700,6 +4930,216 @@ namespace Reference.Models.Compiled.Zab {
     }
     public override string ToString() {
       string s = "Zab.Guard.RemembersMembers";
+      return s;
+    }
+  }
+  internal class Guard_DonatesOwnSnapshot : Guard {
+    public Guard_DonatesOwnSnapshot() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_DonatesOwnSnapshot();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_DonatesOwnSnapshot;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 51;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.DonatesOwnSnapshot";
+      return s;
+    }
+  }
+  internal class Guard_DonatesOwnHistory : Guard {
+    public Guard_DonatesOwnHistory() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_DonatesOwnHistory();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_DonatesOwnHistory;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 52;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.DonatesOwnHistory";
+      return s;
+    }
+  }
+  internal class Guard_CatchesUpForwards : Guard {
+    public Guard_CatchesUpForwards() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CatchesUpForwards();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_CatchesUpForwards;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 53;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.CatchesUpForwards";
+      return s;
+    }
+  }
+  internal class Guard_AdoptsEpochLast : Guard {
+    public Guard_AdoptsEpochLast() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_AdoptsEpochLast();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_AdoptsEpochLast;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 54;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.AdoptsEpochLast";
+      return s;
+    }
+  }
+  internal class Guard_CutsAtCommonPoint : Guard {
+    public Guard_CutsAtCommonPoint() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CutsAtCommonPoint();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_CutsAtCommonPoint;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 55;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.CutsAtCommonPoint";
+      return s;
+    }
+  }
+  internal class Guard_KeepsDelivered : Guard {
+    public Guard_KeepsDelivered() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_KeepsDelivered();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_KeepsDelivered;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 56;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.KeepsDelivered";
+      return s;
+    }
+  }
+  internal class Guard_CopiesDonor : Guard {
+    public Guard_CopiesDonor() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CopiesDonor();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_CopiesDonor;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 57;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.CopiesDonor";
+      return s;
+    }
+  }
+  internal class Guard_CopiesWithoutGap : Guard {
+    public Guard_CopiesWithoutGap() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CopiesWithoutGap();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_CopiesWithoutGap;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 58;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.CopiesWithoutGap";
+      return s;
+    }
+  }
+  internal class Guard_CopiesLaterSnapshot : Guard {
+    public Guard_CopiesLaterSnapshot() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CopiesLaterSnapshot();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_CopiesLaterSnapshot;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 59;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.CopiesLaterSnapshot";
+      return s;
+    }
+  }
+  internal class Guard_RemembersDonor : Guard {
+    public Guard_RemembersDonor() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_RemembersDonor();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_RemembersDonor;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 60;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.RemembersDonor";
       return s;
     }
   }
