@@ -97,6 +97,31 @@ public class ZabJudgeTests
         Assert.Equal(guard, ZabJudge.Refuses(new(Third), state, new Started(), new(next, [new Persist(write)]))?.Guard);
     }
 
+    [Theory, Trait("Rule", "ZAB-DISC-11")]
+    [InlineData(false, 2, null), InlineData(false, 1, "CutsAtCommonPoint")]
+    [InlineData(true, 1, null), InlineData(true, 3, "CopiesLaterSnapshot")]
+    public void A_leader_may_copy_only_the_history_that_its_follower_has_reported(bool snap, uint at, string? guard)
+    {
+        var (peer, vote) = (new Peer(Third), One.Votes(Three, epoch: 1, last: Z(1, 3)));
+        var (state, refused) = (Looking(peer, Disk(2, 1, Z(1, 1), Z(1, 2), Z(1, 3))), default(string));
+        Message[] start = snap ? [new Snap(Z(2, at), Text)] : [new Trunc(Z(1, at)), new Propose(Z(2, 1), Text)];
+        Input[] inputs =
+        [
+            new Disconnected(Two), vote, One.Sends(new CEpoch(2)), new Persisted(1),
+            One.Sends(new AckEpoch(true, 2, Z(2, 2), [Zxid.Zero, Z(1, 2), Z(2, 2)])),
+            .. start.Select(message => One.Sends(message)),
+            One.Sends(new Propose(Z(2, 2), Text)), One.Sends(new NewLeader(2, Z(2, 2))),
+        ];
+        foreach (var input in inputs)
+        {
+            var step = peer.Take(state, input);
+            (state, refused) = (step.State, refused ?? ZabJudge.Refuses(peer, state, input, step)?.Guard);
+        }
+
+        Assert.Equal(guard, refused);
+        if (guard is null) Assert.Equal((2, Z(2, 2)), (state.Durable.CurrentEpoch, state.LastZxid));
+    }
+
     private static Persist Writing(MemberConfig members) =>
         new(new Append(members.At, new(default) { Members = members }));
 
