@@ -7,6 +7,12 @@ namespace Reference.Zab;
 /// </remarks>
 public partial class Peer
 {
+    /// <summary>Everybody waits for a copy, so it is the last resort: the leader has backed off and has won all the
+    /// same, and the follower that is ahead has voted for it.</summary>
+    [Rule("ZAB-DISC-10")]
+    protected virtual bool MayCatchUpWith(NodeState s, NodeId follower) =>
+        s.IsBackingOff && Supporters(s).Contains(follower);
+
     /// <summary>Notes a follower that is ahead of its leader, if it is ahead of the other followers too.</summary>
     [Rule("ZAB-DISC-10")]
     private static Leading WithFollowerAhead(Leading term, NodeId follower, AckEpoch m) =>
@@ -14,14 +20,12 @@ public partial class Peer
             ? term
             : term with { MostRecent = new(follower, m.CurrentEpoch, m.LastZxid) };
 
-    /// <summary>A leader whose epoch can't begin asks for the most recent history, by describing its own. But if the
-    /// server that has it didn't vote for this leader, it may be able to lead itself.</summary>
+    /// <summary>A leader whose epoch can't begin asks for the most recent history, by describing its own.</summary>
     [Rule("ZAB-DISC-9"), Rule("ZAB-DISC-10")]
     protected virtual Step GiveUpEpoch(NodeState s)
     {
         if (s.Leading!.MostRecent is not { Candidate: var source })
             return Leave(s, "a quorum answered NEWEPOCH, but too few servers promised the epoch");
-        if (!Supporters(s).Contains(source)) return Leave(s, "a follower has a more recent history than the leader");
         return new(s with { Leading = s.Leading with { CatchUp = FollowerStage.Awaiting } },
             [new Send(source, AckEpochOf(s, promised: false))]);
     }

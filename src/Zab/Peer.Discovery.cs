@@ -114,8 +114,8 @@ public partial class Peer
     protected virtual AckEpoch AckEpochOf(NodeState s, bool promised) =>
         new(promised, s.Durable.CurrentEpoch, s.LastZxid, s.Durable.History.EpochEnds());
 
-    /// <summary>A leader receives a follower's response to NEWEPOCH. The promise of a follower with a more recent
-    /// history doesn't count.</summary>
+    /// <summary>A leader receives a follower's response to NEWEPOCH. If a voting follower has a more recent history,
+    /// the leader steps down or prepares to catch up.</summary>
     /// <remarks>During discovery, the leader counts the follower's promise to join the epoch. In later phases, the
     /// leader synchronizes the follower immediately.</remarks>
     [Rule("ZAB-DISC-7"), Rule("ZAB-DISC-8")]
@@ -124,7 +124,7 @@ public partial class Peer
         if (LearnerOf(s, from) is not { Stage: LearnerStage.Asked } learner)
             return Ignore(s, "the sender has no NEWEPOCH to answer");
         if (s.Leading!.CatchUp is not null) return Ignore(s, "the leader has given up its epoch");
-        if (s.Phase != Phase.Discovery && learner.HasVote && IsAhead(s, m))
+        if (learner.HasVote && IsAhead(s, m) && !MayCatchUpWith(s, from))
             return Leave(s, "a follower has a more recent history than the leader");
 
         var updated = With(s, learner with

@@ -65,7 +65,8 @@ public partial class Peer
     protected virtual Step OnNotification(NodeState s, NodeId from, Notification m)
     {
         var informed = WithBallot(s, from, m);
-        if (s.Phase == Phase.Election) return Decide(informed).Then(n => EchoRound(n, m));
+        if (s.Phase == Phase.Election)
+            return Decide(informed).Then(n => EchoRound(n, m, s.Ballots.GetValueOrDefault(from)));
         if (IsLeader(s, from) && m.Standing != Standing.Leading) return Leave(informed, "the leader no longer leads");
         if (s.Leading is not null && !IsSupported(informed)) return Leave(informed, "no quorum supports the leader");
         return NameLeader(informed, from, m);

@@ -6,15 +6,16 @@ public partial class Peer
 {
     private const string NoRounds = "Only the subclass FastLeaderElection in Reference.Worlds calls this.";
 
-    /// <summary>Repeats this server's vote in a peer's later round. Such a peer takes back a vote only in a new round,
-    /// so this server begins one if the peer credits it with transactions that it has lost.</summary>
+    /// <summary>Repeats this server's vote for a peer that has begun a round, and has forgotten all votes. Such a
+    /// peer takes back a vote only in a new round, so this server begins one if the peer credits it with transactions
+    /// that it has lost.</summary>
     [Rule("ZAB-ELECT-3")]
-    protected virtual Step EchoRound(NodeState s, Notification m)
+    protected virtual Step EchoRound(NodeState s, Notification m, Notification? earlier)
     {
         var round = m.Vote.Candidate == Self && IsBetter(m.Vote, OwnVote(s)) ? m.Round + 1 : m.Round;
-        if (s.Standing != Standing.Looking || m.Standing != Standing.Looking || round <= s.Round) return new(s, []);
-        var later = s with { Round = round };
-        return new(later, NotifyAll(later));
+        if (s.Standing != Standing.Looking || m.Standing != Standing.Looking) return new(s, []);
+        var later = s with { Round = Math.Max(round, s.Round) };
+        return new(later, round > s.Round || m.Round > earlier?.Round ? NotifyAll(later) : []);
     }
 
     [Rule("ZAB-ELECT-3")]

@@ -14,6 +14,7 @@ public partial class Peer
         {
             Phase = Phases.After(s.Phase, Trigger.EpochPromised),
             Leading = s.Leading with { Initial = s.LastZxid, MostRecent = null },
+            IsBackingOff = false,
         };
         var step = Write(settled, new EnterEpoch(s.Leading.Epoch)).Then(new SetAlarm(Alarm.Synchronization));
         foreach (var learner in s.Leading.Learners)

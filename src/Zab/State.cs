@@ -68,8 +68,8 @@ public sealed partial record NodeState : IFingerprinted
     /// won't do so again. A write that finishes in the broadcast phase clears the flag.</summary>
     public bool HasGivenWay { get; init; }
 
-    /// <summary>Whether this server has stepped down as leader, and hasn't followed another one for <c>initLimit</c>
-    /// since. Its next win then takes longer.</summary>
+    /// <summary>Whether this server has stepped down as leader, and has neither begun an epoch nor followed another
+    /// leader for <c>initLimit</c> since. Its next win then takes longer.</summary>
     public bool IsBackingOff { get; init; }
 
     /// <summary>The peers that don't support reconfig, according to their last election notification.</summary>

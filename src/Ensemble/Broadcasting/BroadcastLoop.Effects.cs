@@ -74,7 +74,7 @@ internal sealed partial class BroadcastLoop
                 break;
             case Restore e:
                 _snapshots.Written(SplitSnapshot.LengthOf(e.Content.Bytes));
-                _logger.LogInformation("the service now has the state of the leader's snapshot of {Zxid}, {Bytes} B",
+                _logger.LogInformation("the service now has the state of a peer's snapshot of {Zxid}, {Bytes} B",
                     e.Zxid, SnapshotBytes);
                 _service.Restore(e.Zxid, e.Content.Bytes);
                 break;

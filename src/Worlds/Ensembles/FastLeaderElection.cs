@@ -63,5 +63,5 @@ public class FastLeaderElection(PeerSettings settings) : Peer(settings), IModelE
         base.Leave(s with { Round = s.Round + 1, Ballots = s.Ballots.Clear() }, why);
 
     /// <summary>A leader never copies a follower's history.</summary>
-    protected override Step GiveUpEpoch(NodeState s) => Leave(s, "too few promises count for the leader's epoch");
+    protected override bool MayCatchUpWith(NodeState s, NodeId follower) => false;
 }

@@ -149,9 +149,10 @@ public sealed partial record ZabServer(
     public LocalStep Take(ZabSetup setup, int i, Input input)
     {
         var before = State!;
-        var needsVotes = setup.Scope == ZabScope.Oracle && before.Leading is not null
+        var mayCatchUp = setup.Scope == ZabScope.Oracle && before is { Leading: not null, Phase: Phase.Discovery }
             && input is Received { Message: AckEpoch };
-        var step = setup.Peers[i].Take(needsVotes ? WithAllVotes(before, i) : before, input);
+        var step = setup.Peers[i].Take(
+            mayCatchUp ? WithAllVotes(before with { IsBackingOff = true }, i) : before, input);
         if (setup.Scope == ZabScope.Oracle && input is Disconnected lost) step = KeptInOffice(before, lost.Peer, step);
         if (setup.Scope != ZabScope.Detailed) step = step with { State = Simplify(setup.Scope, step.State) };
         var (node, alarms, links) = (Node(), 0, ImmutableArray.CreateBuilder<LinkEffect>());

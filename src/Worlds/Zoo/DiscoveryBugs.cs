@@ -76,7 +76,7 @@ public class LeaderPromisesLast(PeerSettings settings) : Peer(settings), IModelE
 /// <remarks>Source: ZooKeeper's <c>waitForEpochAck</c>; the "constrained election" of Omni-Paxos.</remarks>
 internal class NeverCatchesUp(PeerSettings settings) : Peer(settings), IModelExempt
 {
-    protected override Step GiveUpEpoch(NodeState s) => Leave(s, "too few promises count for the leader's epoch");
+    protected override bool MayCatchUpWith(NodeState s, NodeId follower) => false;
 }
 
 /// <summary>Bug A21: a leader that catches up takes its follower's current epoch before that follower's history. After

@@ -8,9 +8,9 @@ public class PeerCatchUpTests
     private static readonly Peer Third = Server(3);
     private static readonly AckEpoch Ahead = new(true, 1, Z(1, 2), [Zxid.Zero, Z(1, 2)]);
 
-    /// <summary>Server 3 has no transaction, and has sent NEWEPOCH 2 to both peers.</summary>
-    private static NodeState Asking =>
-        Third.After(Leading(Third), One.Sends(new CEpoch(1)), Two.Sends(new CEpoch(1)), new Persisted(1)).State;
+    /// <summary>Server 3 has no transaction, has backed off, and has sent NEWEPOCH 2 to both peers.</summary>
+    private static NodeState Asking => Third.After(Leading(Third) with { IsBackingOff = true },
+        One.Sends(new CEpoch(1)), Two.Sends(new CEpoch(1)), new Persisted(1)).State;
 
     private static NodeState CopyingFromOne => Third.After(Asking, One.Sends(Ahead), Two.Sends(Ahead)).State;
 
@@ -27,7 +27,7 @@ public class PeerCatchUpTests
         run.Start(1).Run().Propose(1, "new");
         run.Run();
 
-        Assert.All([1, 2, 3], id => Assert.Equal([Z(1, 1), Z(3, 1)], run.Applied(id)));
+        Assert.All([1, 2, 3], id => Assert.Equal([Z(1, 1), Z(4, 1)], run.Applied(id)));
         Assert.Equal(bySnapshot, run.Delivered.Exists(sent => sent is (_, 1, Snap)));
     }
 
@@ -45,7 +45,11 @@ public class PeerCatchUpTests
 
     [Fact, Trait("Rule", "ZAB-DISC-10")]
     public void A_leader_steps_down_for_a_more_recent_follower_that_did_not_vote_for_it() =>
-        Assert.Null(Third.After(Asking, One.Votes(One), One.Sends(Ahead), Two.Sends(Ahead)).State.Leading);
+        Assert.Null(Third.After(Asking, One.Votes(One), One.Sends(Ahead)).State.Leading);
+
+    [Fact, Trait("Rule", "ZAB-DISC-10")]
+    public void A_leader_that_has_won_quickly_steps_down_because_more_links_may_be_opening() =>
+        Assert.Null(Third.After(Asking with { IsBackingOff = false }, One.Sends(Ahead)).State.Leading);
 
     [Fact, Trait("Rule", "ZAB-DISC-11")]
     public void A_leader_keeps_its_current_epoch_if_the_copy_breaks_off()
