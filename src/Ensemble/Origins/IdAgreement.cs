@@ -43,7 +43,7 @@ internal readonly record struct IdAgreement(
 
     private EnsembleId? Led(ulong random, long wallMs)
     {
-        if (Zab.Phase == Phase.Discovery) return null;
+        if (Zab.Phase == Phase.Discovery) return Copied();
         SortedDictionary<NodeId, Origin> promised = new() { [Self] = Own };
         foreach (var learner in Zab.Leading!.Learners)
             if (learner is { HasVote: true, Stage: >= LearnerStage.Promised }
@@ -53,6 +53,12 @@ internal readonly record struct IdAgreement(
         if (Own.Id is { } id && id.Epoch == Zab.Epoch) return Commit(id, promised);
         return Members.HasQuorum(promised.Keys) ? Propose(promised.Values, random, wallMs) : null;
     }
+
+    /// <summary>A leader that catches up takes the id with the history, or its new data would look foreign.</summary>
+    private EnsembleId? Copied() => Zab.Leading is { CatchUp: not null, MostRecent.Candidate: var source }
+        && Peers.GetValueOrDefault(source)?.Id is { } id && (id.IsCommitted || id.Epoch > (Own.Id?.Epoch ?? 0))
+            ? id
+            : null;
 
     /// <summary>Keeps the latest id proposed to the quorum, because an earlier leader may have committed it.</summary>
     private EnsembleId Propose(IEnumerable<Origin> quorum, ulong random, long wallMs)

@@ -70,6 +70,28 @@ public sealed class EnsembleIdTests : EditedEnsemble
     }
 
     [Fact]
+    public void An_empty_founder_that_catches_up_as_leader_takes_the_ensemble_id_before_the_data()
+    {
+        NodeId self = new(1), source = new(2);
+        var blank = new Origin(null, IsStored: true, HasEnteredEpoch: false, HasData: false, HasQuorum: false, default);
+        var theirs = blank with { Id = new(42, 1, 1) { IsCommitted = true, PrecedesData = true, Pending = [self] } };
+        var copying = Peer.Recover(Durable.New) with
+        {
+            Phase = Phase.Discovery,
+            Leading = new(2, 1, [], [], [], Zxid.Zero, Zxid.Zero)
+            {
+                MostRecent = new(source, 1, Zxid.Of(1, 1)),
+                CatchUp = FollowerStage.Awaiting,
+            },
+        };
+        var peers = ImmutableSortedDictionary<NodeId, Origin?>.Empty.Add(source, theirs);
+
+        var id = new IdAgreement(self, copying, new([self, source]), blank, peers).Next(random: 7, wallMs: 2);
+
+        Assert.False(new OriginCheck(self, blank with { Id = id, HasData = true }, source, theirs).Refuses());
+    }
+
+    [Fact]
     public async Task A_flipped_bit_in_any_byte_of_the_ensembleId_file_is_reported()
     {
         Directory.CreateDirectory(Folder.At("1/version-2"));
