@@ -1,5 +1,6 @@
-// A server that leads after backing off doesn't fail. During its wait, all healthy servers have voted for it, so
-// nothing of earlier attempts is left. They are *united*, and stay so until they all serve.
+// A win after backing off is *patient*. During its wait, nothing of earlier attempts is left, so the winner is the best
+// hub and has the votes of all its neighbours. It can fail only by catching up, and not twice in a row.
+include "Failover.Election.dfy"
 include "Failover.Joining.dfy"
 
 module FailoverBackoff {
@@ -8,442 +9,371 @@ module FailoverBackoff {
   import opened FailoverSteps
   import opened FailoverInvariant
   import opened FailoverTime
-  import opened FailoverSilence
   import opened FailoverQuiet
+  import opened FailoverElection
   import opened FailoverJoining
 
-  predicate IsPatientStart(event: Event) {
-    event.Act? && event.step.before.role.Elects? && event.step.after.role.Leads? && event.step.after.backsOff
+  predicate WinsPatiently(r: Run, k: nat, l: nat) {
+    Acts(r, k, l) && Wins(StepAt(r, k)) && StepAt(r, k).before.backsOff
   }
 
-  // In the states from a to b, server l waits with the ballot x.
-  ghost predicate Waits(r: Run, a: nat, b: nat, l: nat, x: Ballot) {
-    && IsRun(r) && a <= b && l in r.healthy && x.vote.candidate == l && x.standing.Looking? && Now(r, a) >= r.times.sync
-    && forall k: nat {:trigger ServerAt(r, k, l)} | a <= k <= b ::
-         IsHoldingBack(ServerAt(r, k, l)) && BallotOf(ServerAt(r, k, l)) == x
-  }
-
-  // Needs LeadsAfterItsWait and RestartsItsWait.
-  lemma HasWaited(r: Run, a: nat, b: nat, l: nat) returns (x: Ballot)
-    requires IsRun(r) && Acts(r, b, l) && IsPatientStart(r.events(b))
-    requires a <= b && r.times.sync <= Now(r, a) && Now(r, b) < Now(r, a) + r.times.settle
-    ensures Waits(r, a, b, l, x)
-    ensures forall k: nat | a <= k < b && Acts(r, k, l) :: IsUndisturbed(StepAt(r, k))
+  // Needs LeadsAfterItsWait, RestartsItsWait and WaitsWithAQuorum.
+  lemma HasWaited(r: Run, a: nat, b: nat, l: nat, p: nat)
+    requires IsRun(r) && WinsPatiently(r, b, l) && a <= b && r.closing <= Now(r, a)
+    requires Now(r, b) < Now(r, a) + r.times.settle
+    ensures var s := ServerAt(r, a, l);
+            && s.role.Elects? && IsFor(r, a, l, l) && IsQuorum(s, Steady) && s.voters == r.voters
+            && (p != l && IsIn(ServerAt(r, b, l), Steady, p) ==>
+                  IsPair(r, p, l) && HasLink(s, p) && Supports(PeerOf(s, p).ballot, s))
   {
-    Settings(r); Later(r, a, b); HostStep(r, b, l); OfWait(StepAt(r, b)); Shaped(r, b, l); OfElector(ServerAt(r, b, l));
-    x := BallotOf(ServerAt(r, b, l));
-    for m: nat := b downto a
-      invariant forall k: nat {:trigger ServerAt(r, k, l)} | m <= k <= b ::
-                  IsHoldingBack(ServerAt(r, k, l)) && BallotOf(ServerAt(r, k, l)) == x
-      invariant forall k: nat | m <= k < b && Acts(r, k, l) :: IsUndisturbed(StepAt(r, k))
-      invariant Settles in HostAt(r, m, l).alarms && HostAt(r, m, l).alarms[Settles] <= Now(r, b)
+    Settings(r); Later(r, a, b); HostStep(r, b, l); OfWait(StepAt(r, b));
+    for k: nat := b downto a
+      invariant IsWaiting(ServerAt(r, k, l))
+      invariant IsIn(ServerAt(r, b, l), Steady, p) ==> IsIn(ServerAt(r, k, l), Steady, p)
+      invariant Settles in HostAt(r, k, l).alarms && HostAt(r, k, l).alarms[Settles] <= Now(r, b)
     {
-      HostStep(r, m, l); Later(r, a, m); Shaped(r, m, l);
-      if Acts(r, m, l) { OfWait(StepAt(r, m)); }
+      HostStep(r, k, l); Later(r, a, k);
+      if Acts(r, k, l) { OfWait(StepAt(r, k)); }
+    }
+    Shaped(r, a, l); OfElector(ServerAt(r, a, l)); IsKnown(r, a, l, p);
+  }
+
+  // What a server votes shows at the candidate within a message's time.
+  lemma HasVoted(r: Run, a: nat, b: nat, l: nat, p: nat)
+    requires IsRun(r) && WinsPatiently(r, b, l) && a <= b && r.closing <= Now(r, a)
+    requires Now(r, b) < Now(r, a) + r.times.settle
+    requires IsIn(ServerAt(r, b, l), Steady, p) && Now(r, a) <= Now(r, b) - 2 * r.times.message
+    ensures IsFor(r, a, p, l)
+  {
+    Settings(r); HasWaited(r, a, b, l, p);
+    if p == l { return; }
+    forall k: nat {:trigger ServerAt(r, k, l)} | a <= k <= b ensures HasLink(ServerAt(r, k, l), p) {
+      Later(r, a, k); HasWaited(r, k, b, l, p);
+    }
+    var end := When(r, Now(r, a) + r.times.message);
+    if !IsOpen(r, end, p, l) { StaysClosed(r, end, b, l, p); }
+    WasOpen(r, a, end, l, p);
+    var c, k := ChannelAt(r, a, p, l), a;
+    if c.notes != [] { k := NoteArrives(r, a, end, p, l); k := k + 1; }
+    assert Newest(c).standing.Looking? && Newest(c).vote.candidate == l by {
+      Later(r, a, k); HasWaited(r, k, b, l, p); LinkHolds(r, k, p, l); Shaped(r, k, p);
+    }
+    LinkHolds(r, a, p, l); Shaped(r, a, l);
+  }
+
+  ghost predicate IsLeaderless(r: Run, a: nat, z: nat) { forall k: nat | a <= k < z :: NobodyLeads(r, k) }
+
+  lemma GetsQuiet(r: Run, a: nat, b: nat, z: nat) returns (stable: nat)
+    requires IsRun(r) && Now(r, a) >= r.closing && IsLeaderless(r, a, b) && IsQuiet(r, b, z)
+    requires Now(r, b) >= Now(r, a) + 6 * r.times.message + r.times.reopen
+    ensures IsStable(r, stable, z) && Now(r, stable) == Now(r, a) + 3 * r.times.message + r.times.reopen
+  {
+    Settings(r); Later(r, b, z);
+    var first := When(r, Now(r, a) + r.times.message);
+    forall k: nat | first <= k < b && IsUpset(r, k) ensures !IsUpset(r, k) {
+      var s := StepAt(r, k).before;
+      HostStep(r, k, s.self);
+      assert NobodyLeads(r, k);
+      if !IsPair(r, s.self, s.vote.candidate) { Outside(r, k, s.self, s.vote.candidate); }
+      var led := HasLed(r, k, s.self, s.vote.candidate);
+      if led < a { Later(r, led, a); }
+      assert NobodyLeads(r, led);
+    }
+    stable := GetsStable(r, first, z);
+  }
+
+  // The quorum of a patient winner has deposed all leaders early in its wait.
+  lemma Deposes(r: Run, b: nat, l: nat) returns (a: nat, u: nat, quorum: set<nat>)
+    requires IsRun(r) && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle
+    ensures a <= u <= b && IsLeaderless(r, a, u + 1) && Now(r, a) > Now(r, b) - r.times.settle
+    ensures Now(r, u) >= Now(r, a) + 6 * r.times.message + r.times.reopen
+    ensures IsMajority(r, quorum) && forall p | p in quorum :: IsFor(r, u, p, l)
+  {
+    Settings(r); HasWaited(r, b, b, l, l);
+    quorum := QuorumOf(ServerAt(r, b, l), Steady);
+    var first := When(r, Now(r, b) - r.times.settle + 1);
+    a := When(r, Now(r, first) + r.times.message);
+    u := When(r, Now(r, b) - 2 * r.times.message);
+    forall k: nat, p: nat | first <= k <= u && p in quorum ensures IsFor(r, k, p, l) {
+      Later(r, k, u); HasVoted(r, k, b, l, p);
+    }
+    forall k: nat | first <= k < u ensures !Fails(r, k, l) { HasWaited(r, k, b, l, l); HostStep(r, k, l); }
+    forall k: nat, j: nat | a <= k <= u && j in r.healthy ensures !ServerAt(r, k, j).role.Leads? {
+      if j == l { HasWaited(r, k, b, l, l); } else { NoRival(r, first, k, l, quorum, j); }
     }
   }
 
-  lemma HadLink(r: Run, a: nat, b: nat, l: nat, x: Ballot, i: nat)
-    requires Waits(r, a, b, l, x) && IsPair(r, l, i) && Now(r, b) >= Now(r, a) + r.times.reopen
-    requires forall k: nat | a <= k < b && Acts(r, k, l) :: IsUndisturbed(StepAt(r, k))
-    ensures HasLinkDuring(r, a, b, l, i)
+  // So the votes have settled on it, and nobody else wins in the last moment.
+  lemma WinsAlone(r: Run, b: nat, l: nat) returns (a: nat)
+    requires IsRun(r) && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle
+    ensures IsLeaderless(r, a, b) && NobodyLeads(r, b)
+    ensures r.closing <= Now(r, a) <= Now(r, b) - 6 * r.times.message - r.times.reopen
   {
-    for m: nat := a to b
-      invariant forall k: nat {:trigger ServerAt(r, k, l)} | a <= k <= m ::
-                  HasLink(ServerAt(r, k, l), i) == HasLink(ServerAt(r, a, l), i)
-    {
-      assert HasLink(ServerAt(r, m + 1, l), i) == HasLink(ServerAt(r, m, l), i) by {
-        HostStep(r, m, l); Later(r, a, m); Shaped(r, m, i);
-        if Acts(r, m, l) { OfLink(StepAt(r, m), i); }
-      }
+    var u, quorum;
+    a, u, quorum := Deposes(r, b, l);
+    var best := Best(r, u);
+    var p := Meet(r, quorum, Reached(r, best));
+    Settings(r); Later(r, u, b);
+    for k: nat := u to b invariant IsLeaderless(r, a, k + 1) {
+      Later(r, u, k); Later(r, u, k + 1);
+      var stable := GetsQuiet(r, a, k + 1, k + 1);
+      if u <= stable { Later(r, u, stable); }
+      BacksBest(r, stable, k + 1, u, best, u, u, p); OnlyBestLeads(r, stable, k + 1, u, best, k + 1);
+      HasWaited(r, k + 1, b, l, l);
+      assert IsFor(r, u, p, l) && NobodyLeads(r, k + 1);
     }
-    var k := LinkOpens(r, a, b, l, i);
   }
 
-  // Needs AwaitsUnanimity.
-  lemma HeardAgreement(r: Run, a: nat, b: nat, l: nat, x: Ballot, k: nat, i: nat)
-    requires Waits(r, a, b, l, x) && IsPair(r, l, i) && a <= k <= b && HasLink(ServerAt(r, k, l), i)
-    requires IsOpen(r, k, i, l)
-    ensures var heard := ChannelAt(r, k, i, l).heard;
-            heard == PeerOf(ServerAt(r, k, l), i).ballot && (heard == x || heard.standing.Joining?)
-  {
-    Shaped(r, k, l); Shaped(r, k, i); OfElector(ServerAt(r, k, l)); LinkHolds(r, k, i, l);
-    assert Agrees(ServerAt(r, k, l), i);
+  // ---- The term of a patient winner, up to the first upset
+
+  ghost predicate IsTerm(r: Run, a: nat, z: nat, b: nat, l: nat) {
+    IsElection(r, a, z, b, l) && b < z && WinsPatiently(r, b, l)
   }
 
-  // What a server votes shows at the candidate within a message's time, so it was the candidate's own ballot.
-  lemma Agreed(r: Run, a: nat, b: nat, l: nat, x: Ballot, k: nat, i: nat)
-    requires Waits(r, a, b, l, x) && IsPair(r, l, i) && HasLinkDuring(r, a, b, l, i) && a <= k <= b
-    requires Now(r, a) + r.times.message <= Now(r, k) <= Now(r, b) - 2 * r.times.message
-    ensures BallotOf(ServerAt(r, k, i)) == x && IsWired(r, k, i, l) && IsWired(r, k, l, i)
+  lemma Begins(r: Run, z: nat, b: nat, l: nat) returns (a: nat)
+    requires IsQuiet(r, b, z) && b < z && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle
+    ensures IsTerm(r, a, z, b, l)
   {
     Settings(r);
-    var end := When(r, Now(r, k) + r.times.message);
-    if !IsOpen(r, end, i, l) { StaysClosed(r, end, b, l, i); }
-    WasOpen(r, a, end, l, i);
-    var c := ChannelAt(r, k, i, l);
-    assert Newest(c) == x || Newest(c).standing.Joining? by {
-      var m := k;
-      if c.notes != [] { m := NoteArrives(r, k, end, i, l); m := m + 1; }
-      HeardAgreement(r, a, b, l, x, m, i);
+    a := WinsAlone(r, b, l);
+    a := GetsQuiet(r, a, b, z);
+    if b < a { Later(r, b, a); }
+    var best := Best(r, b);
+    OnlyBestLeads(r, a, z, b, best, b + 1); StableStep(r, a, z, b, l);
+  }
+
+  lemma InOffice(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat)
+    requires IsTerm(r, a, z, b, l) && b <= k <= z
+    ensures var s := ServerAt(r, k, l);
+            && IsShaped(r, s, l) && IsDone(s) && IsFit(r, s) && Now(r, k) >= Now(r, b)
+            && if k == b then s.role.Elects? else s.role.Leads? && s.vote == OwnAt(r, b, l)
+  {
+    Stable(r, a, z, k, l); Later(r, b, k); Looks(r, a, z, b, l, b, l); StableStep(r, a, z, b, l); Clock(r, b);
+    if k > b { BestStands(r, a, z, b, l, b + 1); RoleStays(r, a, z, b + 1, k, l); }
+  }
+
+  // Needs AwaitsItsPeers.
+  lemma {:induction false} AllJoinFirst(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat, p: nat)
+    requires IsTerm(r, a, z, b, l) && b < k <= z && IsPair(r, p, l) && KnownStage(r, k, p, l) == 0
+    ensures ServerAt(r, k, l).stage == 0 && ServerAt(r, k, l).settling
+    ensures Settles in HostAt(r, k, l).alarms && HostAt(r, k, l).alarms[Settles] >= Now(r, b) + r.times.settle
+  {
+    var m: nat := k - 1;
+    Settings(r);
+    if Now(r, k) >= Now(r, b) + r.times.settle {
+      InOffice(r, a, z, b, l, b + 1); Clock(r, b);
+      var joined := Gather(r, b + 1, k, l);
+      Shaped(r, joined, p); LeaderHears(r, joined, k, joined, k, p, l, 1);
+      assert false;
     }
-    if IsFollower(ServerAt(r, k, i), l) {
-      var led := HasLed(r, k, i, l);
-      if led < a { Later(r, led, a); }
-    }
-    LinkHolds(r, k, i, l); Shaped(r, k, i); Shaped(r, k, l);
+    InOffice(r, a, z, b, l, m); InOffice(r, a, z, b, l, k); HostStep(r, m, l); Wired(r, a, z, k, l, p);
+    if Acts(r, m, l) { OfLink(StepAt(r, m), p); OfEpochs(StepAt(r, m), p); }
+    if m > b { AllJoinFirst(r, a, z, b, l, m, p); }
   }
 
-  // ---- United servers
-
-  predicate IsFor(b: Ballot, x: Ballot, isEarly: bool) {
-    if isEarly then b == x
-    else b.round == x.round && b.vote.candidate == x.vote.candidate && !b.standing.Joining? && !b.standing.Unknown?
-  }
-
-  ghost predicate IsLoyal(r: Run, k: nat, x: Ballot, horizon: int, i: nat) {
-    var l, h := x.vote.candidate, HostAt(r, k, i);
-    var s := h.server;
-    && IsFor(BallotOf(s), x, ServerAt(r, k, l).role.Elects?)
-    && (if i == l then s.vote == x.vote && !s.role.Follows? && !s.refused
-                       && (s.role.Leads? ==> s.backsOff && Backoff in h.alarms && h.alarms[Backoff] >= horizon)
-        else !s.role.Leads? && (s.stage < 3 ==> !IsAhead(s.own, x.vote)))
-    && (!s.role.Elects? ==> TimeoutOf(s) in h.alarms && h.alarms[TimeoutOf(s)] >= horizon)
-  }
-
-  // The notifications from i to j.
-  ghost predicate IsClean(r: Run, k: nat, x: Ballot, i: nat, j: nat) {
-    var l, c := x.vote.candidate, ChannelAt(r, k, i, j);
-    if c.Closed? then c.until <= Now(r, k) && i != l && j != l
-    else
-      && (i == l || j == l ==> HasLink(ServerAt(r, k, i), j))
-      && (c.heard.standing.Leading? ==> i == l && c.heard.round == x.round && ServerAt(r, k, l).role.Leads?)
-      && (forall n | 0 <= n < |c.notes| ::
-            && IsFor(c.notes[n].it, x, ServerAt(r, k, l).role.Elects?)
-            && (c.notes[n].it.standing.Leading? ==> i == l)
-            && (c.heard.standing.Leading? ==> c.notes[n].it.standing.Leading?))
-      && (forall n, m | 0 <= n < m < |c.notes| :: c.notes[n].it.standing.Leading? ==> c.notes[m].it.standing.Leading?)
-  }
-
-  // Server i gives the leader no reason to step down.
-  ghost predicate IsBacking(r: Run, k: nat, x: Ballot, i: nat) {
-    var l := x.vote.candidate;
-    var s, leader, up, down := ServerAt(r, k, i), ServerAt(r, k, l), ChannelAt(r, k, i, l), ChannelAt(r, k, l, i);
-    var it := PeerOf(leader, i);
-    && up.Open? && down.Open?
-    && (it.stage > 0 || (leader.stage == 0 && Supports(it.ballot, leader)))
-    && (forall m | m in up.mail && m.it.AckEpoch? :: m.it.promised && !IsAhead(m.it.history, x.vote))
-    && (s.role.Follows? && s.stage == 1 ==>
-          && (it.stage > 0 ==> leader.epoch > s.epoch)
+  // Server p, whose history was `own`, gets a later epoch than it knows, and promises it if it is a voter.
+  ghost predicate Promises(r: Run, k: nat, p: nat, l: nat, own: Vote) {
+    var s, leader, up, down := ServerAt(r, k, p), ServerAt(r, k, l), ChannelAt(r, k, p, l), ChannelAt(r, k, l, p);
+    && (KnownStage(r, k, p, l) > 0 ==> leader.epoch > own.epoch)
+    && (forall m | m in up.mail && m.it.AckEpoch? :: IsLevel(m.it.history, own) && (p in r.voters ==> m.it.promised))
+    && (StageUnder(s, l) == 1 ==>
+          && s.epoch >= own.epoch && (KnownStage(r, k, p, l) > 0 ==> leader.epoch > s.epoch)
           && (forall m | m in up.mail && m.it.CEpoch? :: m.it.accepted == s.epoch)
           && (forall m | m in down.mail && m.it.NewEpoch? :: m.it.epoch > s.epoch))
   }
 
-  opaque ghost predicate AreUnited(r: Run, k: nat, x: Ballot, horizon: int) {
-    && (forall i: nat {:trigger IsLoyal(r, k, x, horizon, i)} | i in r.healthy :: IsLoyal(r, k, x, horizon, i))
-    && (forall i: nat, j: nat {:trigger IsClean(r, k, x, i, j)} | IsPair(r, i, j) :: IsClean(r, k, x, i, j))
-    && (forall i: nat {:trigger IsBacking(r, k, x, i)} | IsPair(r, i, x.vote.candidate) :: IsBacking(r, k, x, i))
-  }
-
-  ghost predicate AllAgreeDuring(r: Run, a: nat, b: nat, x: Ballot) {
-    && IsRun(r) && a <= b && Now(r, a) >= r.times.sync && x.standing.Looking? && x.vote.candidate in r.healthy
-    && forall k: nat, i: nat {:trigger ServerAt(r, k, i)} | a <= k <= b && i in r.healthy ::
-         BallotOf(ServerAt(r, k, i)) == x
-  }
-
-  lemma NothingIsLeft(r: Run, a: nat, b: nat, x: Ballot, i: nat, j: nat)
-    requires AllAgreeDuring(r, a, b, x) && Now(r, b) >= Now(r, a) + r.times.message && IsPair(r, i, j)
-    requires i == x.vote.candidate || j == x.vote.candidate ==> IsOpen(r, b, i, j) && HasLink(ServerAt(r, b, i), j)
-    ensures IsClean(r, b, x, i, j)
-  {
-    Settings(r);
-    var c := ChannelAt(r, b, i, j);
-    if c.Open? {
-      forall at | 0 <= at <= |c.notes| ensures Item(c, at) == x || (at == 0 && c.heard == NoBallot) {
-        var k := Recent(r, b, i, j, at);
-        if k < a { Later(r, k, a); }
-      }
-      assert !c.heard.standing.Leading? by { var _ := Item(c, 0); }
-      forall n | 0 <= n < |c.notes| ensures c.notes[n].it == x { var _ := Item(c, n + 1); }
-    } else {
-      assert !IsOpen(r, a, i, j) ==> ChannelAt(r, a, i, j).until <= Now(r, b) by { LinkHolds(r, a, i, j); }
-      for k: nat := a to b invariant !IsOpen(r, k, i, j) ==> ChannelAt(r, k, i, j).until <= Now(r, b) {
-        HostStep(r, k, i); LinkStep(r, k, i, j); Later(r, a, k);
-        if IsOpen(r, k, i, j) && Acts(r, k, j) { KeepsCandidate(r, k, j, i); }
-        if IsOpen(r, k, i, j) && Acts(r, k, i) { LinkHolds(r, k, i, j); KeepsCandidate(r, k, i, j); }
-      }
-    }
-  }
-
-  lemma BeginsBacking(r: Run, k: nat, x: Ballot, i: nat)
-    requires IsRun(r) && IsPair(r, i, x.vote.candidate) && x.standing.Looking? && Now(r, k) >= r.times.sync
-    requires var l := x.vote.candidate;
-             && BallotOf(ServerAt(r, k, i)) == x == BallotOf(ServerAt(r, k, l))
-             && IsOpen(r, k, i, l) && IsOpen(r, k, l, i)
-             && PeerOf(ServerAt(r, k, l), i).ballot == x
-    ensures IsBacking(r, k, x, i)
-  {
-    Shaped(r, k, i); Shaped(r, k, x.vote.candidate); JoiningHolds(r, k, i, x.vote.candidate);
-  }
-
-  // Shortly before a patient start, the servers are united.
-  lemma Unite(r: Run, b: nat, l: nat, horizon: int) returns (u: nat, x: Ballot)
-    requires IsRun(r) && Acts(r, b, l) && IsPatientStart(r.events(b)) && Now(r, b) >= r.times.sync + r.times.settle
-    ensures Waits(r, u, b, l, x) && Now(r, u) == Now(r, b) - 2 * r.times.message && AreUnited(r, u, x, horizon)
-  {
-    Settings(r);
-    var a := When(r, Now(r, b) - r.times.settle + 1);
-    u := When(r, Now(r, b) - 2 * r.times.message);
-    var first := When(r, Now(r, u) - r.times.message);
-    x := HasWaited(r, a, b, l);
-    forall i: nat {:trigger IsPair(r, l, i)} | IsPair(r, l, i) ensures HasLinkDuring(r, a, b, l, i) {
-      HadLink(r, a, b, l, x, i);
-    }
-    WaitUnites(r, a, b, l, x, first, u, horizon);
-  }
-
-  lemma WaitUnites(r: Run, a: nat, b: nat, l: nat, x: Ballot, first: nat, u: nat, horizon: int)
-    requires Waits(r, a, b, l, x) && a <= first <= u <= b && Now(r, a) + r.times.message <= Now(r, first)
-    requires Now(r, first) + r.times.message <= Now(r, u) <= Now(r, b) - 2 * r.times.message
-    requires forall i: nat {:trigger IsPair(r, l, i)} | IsPair(r, l, i) :: HasLinkDuring(r, a, b, l, i)
-    ensures AreUnited(r, u, x, horizon)
-  {
-    Settings(r);
-    forall k: nat, i: nat {:trigger ServerAt(r, k, i)} | first <= k <= u && i in r.healthy
-      ensures BallotOf(ServerAt(r, k, i)) == x
-    {
-      if i != l { assert IsPair(r, l, i); Later(r, first, k); Later(r, k, u); Agreed(r, a, b, l, x, k, i); }
-    }
-    forall i: nat | i in r.healthy ensures IsLoyal(r, u, x, horizon, i) {
-      Shaped(r, u, i); OfElector(ServerAt(r, u, i));
-    }
-    forall i: nat, j: nat | IsPair(r, i, j) ensures IsClean(r, u, x, i, j) {
-      if i == l || j == l { var f := if i == l then j else i; assert IsPair(r, l, f); Agreed(r, a, b, l, x, u, f); }
-      NothingIsLeft(r, first, u, x, i, j);
-    }
-    forall i: nat | IsPair(r, i, l) ensures IsBacking(r, u, x, i) {
-      assert IsPair(r, l, i);
-      Agreed(r, a, b, l, x, u, i); HeardAgreement(r, a, b, l, x, u, i);
-      var k := Recent(r, u, i, l, 0);
-      if k < first { Later(r, k, first); }
-      BeginsBacking(r, u, x, i);
-    }
-    reveal AreUnited();
-  }
-
-  // ---- They stay united
-
-  ghost predicate MayUnite(r: Run, k: nat, x: Ballot, horizon: int) {
-    && IsRun(r) && x.standing.Looking? && x.vote.candidate in r.healthy && AreUnited(r, k, x, horizon)
-    && r.times.sync <= Now(r, k) < horizon <= Now(r, k) + r.times.sync
-    && (ServerAt(r, k, x.vote.candidate).role.Elects? && ServerAt(r, k + 1, x.vote.candidate).role.Leads? ==>
-          ServerAt(r, k + 1, x.vote.candidate).backsOff)
-  }
-
-  lemma Loyal(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
-    requires AreUnited(r, k, x, horizon) && i in r.healthy
-    ensures IsLoyal(r, k, x, horizon, i)
-  { reveal AreUnited(); }
-
-  lemma Clean(r: Run, k: nat, x: Ballot, horizon: int, i: nat, j: nat)
-    requires AreUnited(r, k, x, horizon) && IsPair(r, i, j)
-    ensures IsClean(r, k, x, i, j)
-  { reveal AreUnited(); }
-
-  lemma Backing(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
-    requires AreUnited(r, k, x, horizon) && IsPair(r, i, x.vote.candidate)
-    ensures IsBacking(r, k, x, i)
-  { reveal AreUnited(); }
-
-  // What a united server can get from a peer.
-  predicate IsHarmless(input: Input, s: Server, x: Ballot, isEarly: bool) {
-    match input
-    case Started | Overdue | Disconnected(_) => false
-    case Told(p, b) =>
-      && IsFor(b, x, isEarly) && p != s.self && (b.standing.Leading? ==> p == x.vote.candidate)
-      && (IsFollower(s, p) ==> b.standing.Leading?)
-    case Fired(alarm) => s.role.Elects? || alarm != TimeoutOf(s)
-    case _ => true
-  }
-
-  lemma GetsNoHarm(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
-    requires MayUnite(r, k, x, horizon) && i in r.healthy && Acts(r, k, i)
-    ensures var e := StepAt(r, k);
-            && e.before == ServerAt(r, k, i) && e.after == ServerAt(r, k + 1, i) && DoesItsDuties(e) && !e.before.spent
-            && IsHarmless(e.input, e.before, x, ServerAt(r, k, x.vote.candidate).role.Elects?)
-            && (e.input.Told? || e.input.Received? || e.input.Connected? ==>
-                  IsPair(r, e.input.peer, i) && IsOpen(r, k, e.input.peer, i))
-  {
-    var input := StepAt(r, k).input;
-    HostStep(r, k, i); Loyal(r, k, x, horizon, i);
-    if input.Told? || input.Received? || input.Connected? || input.Disconnected? {
-      if input.peer !in r.healthy { Outside(r, k, i, input.peer); }
-      Clean(r, k, x, horizon, input.peer, i); LinkHolds(r, k, input.peer, i); Shaped(r, k, input.peer);
-    }
-  }
-
-  // Needs LeaderStays and CountsPromises.
-  lemma LeaderStaysUnited(r: Run, k: nat, x: Ballot, horizon: int, l: nat)
-    requires MayUnite(r, k, x, horizon) && l == x.vote.candidate && Acts(r, k, l) && ServerAt(r, k, l).role.Leads?
-    ensures ServerAt(r, k + 1, l).role.Leads? && !ServerAt(r, k + 1, l).refused
+  // Needs ReportsItsPast.
+  lemma FollowerPromises(r: Run, a: nat, z: nat, b: nat, k: nat, p: nat, l: nat)
+    requires IsStable(r, a, z) && a <= b <= k < z && IsPair(r, p, l) && Acts(r, k, p)
+    requires Promises(r, k, p, l, OwnAt(r, b, p))
+    ensures Promises(r, k + 1, p, l, OwnAt(r, b, p))
   {
     var e := StepAt(r, k);
-    Settings(r); GetsNoHarm(r, k, x, horizon, l); Loyal(r, k, x, horizon, l); Shaped(r, k, l);
-    if e.input.Told? {
-      var known := WithNews(e.before, e.input);
-      forall p | p in r.healthy ensures IsIn(known, Backers, p) {
-        if p != l { Backing(r, k, x, horizon, p); }
-        if p != l && KnownStage(r, k, p, l) > 0 { Counts(r, k, p, l); }
-      }
-      Includes(known, Backers, r.healthy);
-    } else if e.input.Received? {
-      Backing(r, k, x, horizon, e.input.peer); HostStep(r, k, l);
+    StableStep(r, a, z, k, p); StableStep(r, a, z, k, l); LinkStep(r, k, p, l); LinkStep(r, k, l, p);
+    Wired(r, a, z, k + 1, p, l); JoiningHolds(r, k, p, l); Shaped(r, k, p); Shaped(r, k, l); Stable(r, a, z, k + 1, p);
+    assert IsFollower(e.after, l) && StageUnder(e.before, l) < 3 ==> e.after.own == OwnAt(r, b, p) by {
+      RoleStays(r, a, z, b, k, p); RoleStays(r, a, z, k, k + 1, p); OfTerm(e);
     }
-    OfTerm(e);
+    RoleStays(r, a, z, k, k + 1, p); OfJoining(e, l); OfEpochs(e, l);
   }
 
-  lemma ClosesNothing(r: Run, k: nat, x: Ballot, horizon: int, i: nat, p: nat)
-    requires MayUnite(r, k, x, horizon) && i in r.healthy && Acts(r, k, i) && p < r.voters
-    ensures !Breaks(StepAt(r, k), p)
+  // Needs ChoosesALaterEpoch.
+  lemma {:induction false} AllPromise(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat, p: nat)
+    requires IsTerm(r, a, z, b, l) && b <= k <= z && IsPair(r, p, l)
+    ensures Promises(r, k, p, l, OwnAt(r, b, p))
   {
-    var e, l := StepAt(r, k), x.vote.candidate;
-    Settings(r); GetsNoHarm(r, k, x, horizon, i); Loyal(r, k, x, horizon, i); Shaped(r, k, i); Shaped(r, k + 1, i);
-    OfLink(e, p); OfTerm(e);
-    if e.before.role.Leads? { LeaderStaysUnited(r, k, x, horizon, l); }
-    if e.before.role.Elects? && i != l { Clean(r, k, x, horizon, l, i); KeepsCandidate(r, k, i, l); }
-  }
-
-  // Needs FollowsOnlyLeaders.
-  lemma KeepsBallot(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
-    requires MayUnite(r, k, x, horizon) && i in r.healthy && Acts(r, k, i)
-    ensures var s, t, l := ServerAt(r, k, i), ServerAt(r, k + 1, i), x.vote.candidate;
-            && t.round == x.round && t.vote.candidate == l && (s.role.Elects? || t.role == s.role)
-            && (i == l || ServerAt(r, k, l).role.Elects? ==> t.vote == x.vote && !t.role.Follows?)
-            && (i != l ==> !t.role.Leads?)
-  {
-    var e, l := StepAt(r, k), x.vote.candidate;
-    Settings(r); GetsNoHarm(r, k, x, horizon, i); Loyal(r, k, x, horizon, i); Loyal(r, k, x, horizon, l);
-    Clock(r, k); Shaped(r, k, i); Shaped(r, k + 1, i); Shaped(r, k, l);
-    if e.before.role.Leads? { LeaderStaysUnited(r, k, x, horizon, l); }
-    if !e.before.role.Elects? { OfTerm(e); return; }
-    ClosesNothing(r, k, x, horizon, i, l); OfVote(e); OfElector(e.before); OfRole(e.after);
-    if e.after.role.Follows? { FollowsTheLeader(r, k, x, horizon, i, e.after.vote.candidate); }
-  }
-
-  lemma FollowsTheLeader(r: Run, k: nat, x: Ballot, horizon: int, i: nat, p: nat)
-    requires MayUnite(r, k, x, horizon) && i in r.healthy && Acts(r, k, i) && Latest(StepAt(r, k), p).standing.Leading?
-    ensures p == x.vote.candidate != i && Latest(StepAt(r, k), p).round == x.round && ServerAt(r, k, p).role.Leads?
-  {
-    GetsNoHarm(r, k, x, horizon, i); Loyal(r, k, x, horizon, x.vote.candidate);
-    if !IsTold(r, k, i, p) {
-      IsKnown(r, k, i, p); Clean(r, k, x, horizon, p, i); LinkPunctual(r, k, i, p); LinkHolds(r, k, p, i);
-      Shaped(r, k, p);
-      Shaped(r, k, i);
+    Wired(r, a, z, k, p, l); InOffice(r, a, z, b, l, k);
+    if k == b { JoiningHolds(r, k, p, l); Looks(r, a, z, b, l, b, p); return; }
+    var m: nat := k - 1;
+    AllPromise(r, a, z, b, l, m, p);
+    if Acts(r, m, p) { FollowerPromises(r, a, z, b, m, p, l); return; }
+    StableStep(r, a, z, m, p); StableStep(r, a, z, m, l); LinkStep(r, m, p, l); LinkStep(r, m, l, p);
+    if Acts(r, m, l) {
+      if m > b && KnownStage(r, m, p, l) == 0 { AllJoinFirst(r, a, z, b, l, m, p); }
+      JoiningHolds(r, m, p, l); Shaped(r, m, p); Shaped(r, m, l); OfJoining(StepAt(r, m), p); OfEpochs(StepAt(r, m), p);
     }
   }
 
-  // Needs KeepsBackingOff.
-  lemma StaysLoyal(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
-    requires MayUnite(r, k, x, horizon) && i in r.healthy
-    ensures IsLoyal(r, k + 1, x, horizon, i)
+  // Needs CountsPromises and NotesTheMostRecent.
+  lemma {:induction false} Tally(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat, p: nat)
+    requires IsTerm(r, a, z, b, l) && b <= k <= z && IsPair(r, p, l) && p in r.voters
+    requires ServerAt(r, k, l).stage <= 1 && KnownStage(r, k, p, l) >= 3
+    ensures !IsAhead(OwnAt(r, b, p), ServerAt(r, k, l).recent)
+    ensures PeerOf(ServerAt(r, k, l), p).refused ==> IsAhead(OwnAt(r, b, p), OwnAt(r, b, l))
   {
-    var e, l := StepAt(r, k), x.vote.candidate;
-    Settings(r); HostStep(r, k, i); HostStep(r, k, l); Loyal(r, k, x, horizon, i); Loyal(r, k, x, horizon, l);
-    if Acts(r, k, l) { KeepsBallot(r, k, x, horizon, l); }
-    if Acts(r, k, i) {
-      KeepsBallot(r, k, x, horizon, i); Shaped(r, k + 1, i); OfVote(e); OfTerm(e); OfTimers(e); OfWait(e);
-      if e.before.role.Leads? { LeaderStaysUnited(r, k, x, horizon, l); }
-      GetsNoHarm(r, k, x, horizon, i);
-      if i == l && e.input.Received? { Backing(r, k, x, horizon, e.input.peer); }
-    }
+    InOffice(r, a, z, b, l, k); OfEntry(ServerAt(r, k, l), p);
+    var m: nat := k - 1;
+    InOffice(r, a, z, b, l, m); StableStep(r, a, z, m, l); RoleStays(r, a, z, m, k, l);
+    if KnownStage(r, m, p, l) >= 3 { Tally(r, a, z, b, l, m, p); }
+    if Acts(r, m, l) { AllPromise(r, a, z, b, l, m, p); OfJoining(StepAt(r, m), p); OfCatchUp(StepAt(r, m), p); }
   }
 
-  lemma StaysClean(r: Run, k: nat, x: Ballot, horizon: int, i: nat, j: nat)
-    requires MayUnite(r, k, x, horizon) && IsPair(r, i, j)
-    ensures IsClean(r, k + 1, x, i, j)
-  {
-    var e, l := StepAt(r, k), x.vote.candidate;
-    Settings(r); HostStep(r, k, i); HostStep(r, k, l); LinkStep(r, k, i, j); Clean(r, k, x, horizon, i, j);
-    Shaped(r, k, i); Shaped(r, k, j); Loyal(r, k, x, horizon, l);
-    if Acts(r, k, l) { KeepsBallot(r, k, x, horizon, l); }
-    if Acts(r, k, j) { ClosesNothing(r, k, x, horizon, j, i); }
-    if Acts(r, k, i) {
-      ClosesNothing(r, k, x, horizon, i, j); OfLink(e, j);
-      if IsOpen(r, k, i, j) && PeerOf(e.after, j).linked { TellsCleanly(r, k, x, horizon, i, j); }
-    }
+  // The voters whose promises would count if l had the history v.
+  function NotAhead(r: Run, k: nat, l: nat, v: Vote): set<nat> {
+    set p | p in Reached(r, l) && (p == l || !IsAhead(OwnAt(r, k, p), v))
   }
 
-  lemma TellsCleanly(r: Run, k: nat, x: Ballot, horizon: int, i: nat, j: nat)
-    requires MayUnite(r, k, x, horizon) && IsPair(r, i, j) && Acts(r, k, i) && IsOpen(r, k, i, j)
-    requires HasLink(ServerAt(r, k + 1, i), j)
-    ensures var told, l := OutputTo(StepAt(r, k), j).told, x.vote.candidate;
-            && (forall n | 0 <= n < |told| ::
-                  && IsFor(told[n], x, ServerAt(r, k + 1, l).role.Elects?) && (told[n].standing.Leading? ==> i == l)
-                  && (ServerAt(r, k, i).role.Leads? ==> told[n].standing.Leading?))
-            && (forall n, m | 0 <= n < m < |told| :: told[n].standing.Leading? ==> told[m].standing.Leading?)
-    ensures var c := ChannelAt(r, k, i, j);
-            !ServerAt(r, k, i).role.Leads? ==>
-              !c.heard.standing.Leading? && forall n | 0 <= n < |c.notes| :: !c.notes[n].it.standing.Leading?
+  predicate Suffices(r: Run, k: nat, l: nat, v: Vote) { 2 * |NotAhead(r, k, l, v)| > |r.voters| }
+
+  // Needs CopiesForAReason.
+  lemma {:induction false} CopyHelps(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat)
+    requires IsTerm(r, a, z, b, l) && b <= k <= z && ServerAt(r, k, l).copies
+    ensures Suffices(r, b, l, ServerAt(r, k, l).recent) && !Suffices(r, b, l, OwnAt(r, b, l))
   {
-    var l := x.vote.candidate;
-    Settings(r); GetsNoHarm(r, k, x, horizon, i); KeepsBallot(r, k, x, horizon, i); Loyal(r, k, x, horizon, i);
-    Clean(r, k, x, horizon, i, j); HostStep(r, k, l); Shaped(r, k, i); Shaped(r, k + 1, i); Shaped(r, k, j);
-    OfBallots(StepAt(r, k), j);
+    var s := ServerAt(r, k, l);
+    Settings(r); InOffice(r, a, z, b, l, k);
+    if ServerAt(r, k - 1, l).copies { RoleStays(r, a, z, k - 1, k, l); CopyHelps(r, a, z, b, l, k - 1); return; }
+    assert s.stage == 1 && IsQuorum(s, AtStage(3)) && !IsQuorum(s, Willing) by {
+      StableStep(r, a, z, k - 1, l); OfCatchUp(StepAt(r, k - 1), l); OfRole(s);
+    }
+    var answered := QuorumOf(s, AtStage(3));
+    forall p | p in answered ensures p in NotAhead(r, b, l, s.recent) {
+      if p != l { IsKnown(r, k, l, p); Tally(r, a, z, b, l, k, p); }
+    }
+    Fewer(answered, NotAhead(r, b, l, s.recent));
+    forall p | p in NotAhead(r, b, l, s.vote) && p != l ensures IsIn(s, Willing, p) {
+      if KnownStage(r, k, p, l) == 0 { AllJoinFirst(r, a, z, b, l, k, p); }
+      if KnownStage(r, k, p, l) >= 3 { Tally(r, a, z, b, l, k, p); }
+      Wired(r, a, z, k, p, l); Counts(r, k, p, l);
+    }
+    if Suffices(r, b, l, s.vote) { Includes(s, Willing, NotAhead(r, b, l, s.vote)); }
   }
 
-  // Needs AwaitsItsVoters, ReportsItsPast and ChoosesALaterEpoch.
-  lemma StaysBacking(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
-    requires MayUnite(r, k, x, horizon) && IsPair(r, i, x.vote.candidate)
-    ensures IsBacking(r, k + 1, x, i)
+  lemma HasTime(r: Run, b: nat, z: nat, i: nat)
+    requires IsRun(r) && b <= z && Now(r, b) >= 0 && Now(r, z) < Now(r, b) + Attempt(r.times)
+    requires ServerAt(r, b, i).role.Elects? && !ServerAt(r, z, i).role.Elects?
+    ensures !Takes(r, z, i, Fired(TimeoutOf(ServerAt(r, z, i))))
   {
-    var e, l := StepAt(r, k), x.vote.candidate;
-    Settings(r); HostStep(r, k, i); HostStep(r, k, l); LinkStep(r, k, i, l); LinkStep(r, k, l, i);
-    Backing(r, k, x, horizon, i); Shaped(r, k, i); Shaped(r, k, l); JoiningHolds(r, k, i, l);
-    if Acts(r, k, i) {
-      ClosesNothing(r, k, x, horizon, i, l); KeepsBallot(r, k, x, horizon, i); Loyal(r, k, x, horizon, i);
-      Clean(r, k, x, horizon, i, l); Shaped(r, k + 1, i); OfLink(e, l); OfJoining(e, l); OfEpochs(e, l); OfVote(e);
-    } else if Acts(r, k, l) {
-      ClosesNothing(r, k, x, horizon, l, i); KeepsBallot(r, k, x, horizon, l); StaysLoyal(r, k, x, horizon, l);
-      GetsNoHarm(r, k, x, horizon, l); Loyal(r, k, x, horizon, l); Loyal(r, k, x, horizon, i);
-      Clean(r, k, x, horizon, l, i);
-      OfLink(e, i); OfJoining(e, i); OfEpochs(e, i); OfBallots(e, i); OfTerm(e);
-    }
-  }
-
-  lemma StayUnited(r: Run, k: nat, x: Ballot, horizon: int)
-    requires MayUnite(r, k, x, horizon)
-    ensures AreUnited(r, k + 1, x, horizon)
-    ensures ServerAt(r, k, x.vote.candidate).role.Leads? ==>
-              ServerAt(r, k + 1, x.vote.candidate).role.Leads? && !IsUpset(r.events(k))
-  {
-    forall i: nat | i in r.healthy ensures IsLoyal(r, k + 1, x, horizon, i) { StaysLoyal(r, k, x, horizon, i); }
-    forall i: nat, j: nat | IsPair(r, i, j) ensures IsClean(r, k + 1, x, i, j) { StaysClean(r, k, x, horizon, i, j); }
-    forall i: nat | IsPair(r, i, x.vote.candidate) ensures IsBacking(r, k + 1, x, i) {
-      StaysBacking(r, k, x, horizon, i);
-    }
-    assert AreUnited(r, k + 1, x, horizon) by { reveal AreUnited(); }
-    HostStep(r, k, x.vote.candidate);
-    if r.events(k).Act? {
-      var i := StepAt(r, k).after.self;
-      GetsNoHarm(r, k, x, horizon, i); KeepsBallot(r, k, x, horizon, i); Loyal(r, k, x, horizon, i);
-    }
-  }
-
-  // After a patient start, nothing upsets the servers for the time of an attempt.
-  lemma PatientStartHolds(r: Run, b: nat, l: nat) returns (z: nat)
-    requires IsRun(r) && Acts(r, b, l) && IsPatientStart(r.events(b)) && Now(r, b) >= r.times.sync + r.times.settle
-    ensures IsQuiet(r, b + 1, z) && Now(r, b + 1) == Now(r, b) && Now(r, z) == Now(r, b) + Attempt(r)
-  {
-    Settings(r); HostStep(r, b, l);
-    z := When(r, Now(r, b) + Attempt(r));
-    var horizon := Now(r, z);
-    var u, x := Unite(r, b, l, horizon);
-    for k: nat := u to z
-      invariant AreUnited(r, k, x, horizon) && (k > b ==> ServerAt(r, k, l).role.Leads?)
-      invariant forall m: nat {:trigger IsUpset(r.events(m))} | b < m < k :: !IsUpset(r.events(m))
+    Settings(r);
+    for k: nat := b to z
+      invariant var h, alarm := HostAt(r, k, i), TimeoutOf(ServerAt(r, k, i));
+                h.server.role.Elects? || (alarm in h.alarms && h.alarms[alarm] > Now(r, z))
     {
-      Later(r, u, k);
-      StayUnited(r, k, x, horizon);
+      HostStep(r, k, i); Later(r, b, k);
+      if Acts(r, k, i) { OfTimers(StepAt(r, k)); }
     }
+    HostStep(r, z, i); Later(r, b, z);
+  }
+
+  lemma HasNoOtherReason(r: Run, a: nat, z: nat, b: nat, l: nat, input: Input)
+    requires IsTerm(r, a, z, b, l) && Takes(r, z, l, input) && MayStepDown(ServerAt(r, z, l), input) && !input.Fired?
+    ensures input.Received? && input.message.Copy?
+  {
+    var s := ServerAt(r, z, l);
+    Settings(r); InOffice(r, a, z, b, l, z); StableStep(r, a, z, z, l);
+    if input.Told? {
+      forall p | p in Reached(r, l) ensures IsIn(WithNews(s, input), Backers, p) {
+        if p == input.peer { HearsSupport(r, a, z, b, l, z, p, 1); } else if p != l { HasSupport(r, a, z, b, l, z, p); }
+      }
+      Includes(WithNews(s, input), Backers, Reached(r, l));
+    } else if input.message.CEpoch? {
+      AllJoinFirst(r, a, z, b, l, z, input.peer);
+    } else if input.message.AckEpoch? {
+      AllPromise(r, a, z, b, l, z, input.peer);
+      var p: nat :| Dissents(s, p);
+      IsKnown(r, z, l, p); HasSupport(r, a, z, b, l, z, p); Tally(r, a, z, b, l, z, p);
+    }
+  }
+
+  // An early upset in the term can only be that its leader has caught up.
+  // Needs LeaderStays.
+  lemma CatchesUp(r: Run, a: nat, z: nat, b: nat, l: nat) returns (copied: Vote)
+    requires IsTerm(r, a, z, b, l) && IsUpset(r, z) && Now(r, z) < Now(r, b) + Attempt(r.times)
+    ensures IsLevel(OwnAt(r, z + 1, l), copied) && IsAhead(copied, OwnAt(r, b, l)) && ServerAt(r, z, l).stage == 1
+    ensures Suffices(r, b, l, copied) && !Suffices(r, b, l, OwnAt(r, b, l))
+  {
+    var e, i := StepAt(r, z), StepAt(r, z).after.self;
+    StableStep(r, a, z, z, i); Looks(r, a, z, b, l, b, i); HasTime(r, b, z, i); OnlyBestLeads(r, a, z, b, l, z);
+    InOffice(r, a, z, b, l, z); OfTerm(e); HasNoOtherReason(r, a, z, b, l, e.input);
+    OfRole(e.before); OfCatchUp(e, e.input.peer); CopyHelps(r, a, z, b, l, z);
+    copied := e.before.recent;
+  }
+
+  // ---- The next term
+
+  ghost predicate NobodySynchronizes(r: Run, a: nat, z: nat) {
+    forall k: nat, i: nat {:trigger ServerAt(r, k, i)} | a <= k <= z && i in r.healthy ::
+      !Synchronizes(ServerAt(r, k, i))
+  }
+
+  lemma {:induction false} HistoryIsOld(r: Run, a: nat, b: nat, i: nat, j: nat, m: Due<Message>)
+    requires IsRun(r) && a <= b && Now(r, a) >= 0 && NobodySynchronizes(r, a, b) && IsPair(r, i, j)
+    requires m in ChannelAt(r, b, i, j).mail && IsHistory(m.it)
+    ensures m.due <= Now(r, a) + r.times.message
+  {
+    if a == b { LinkHolds(r, a, i, j); }
+    else if m in ChannelAt(r, b - 1, i, j).mail { HistoryIsOld(r, a, b - 1, i, j, m); }
+    else { HostStep(r, b - 1, i); LinkStep(r, b - 1, i, j); OfEpochs(StepAt(r, b - 1), j); }
+  }
+
+  lemma {:induction false} HistoryStays(r: Run, a: nat, b: nat, z: nat, i: nat)
+    requires IsRun(r) && a <= b <= z && 0 <= r.closing <= Now(r, a) <= Now(r, b) - r.times.message
+    requires NobodySynchronizes(r, a, z) && forall k: nat | b <= k <= z :: !ServerAt(r, k, i).role.Leads?
+    ensures OwnAt(r, z, i) == OwnAt(r, b, i)
+  {
+    if b == z { return; }
+    var k: nat, e := z - 1, StepAt(r, z - 1);
+    HistoryStays(r, a, b, k, i); HostStep(r, k, i); Later(r, b, k);
+    if OwnAt(r, z, i) != OwnAt(r, k, i) {
+      OfTerm(e); IsKnown(r, k, i, e.input.peer);
+      HistoryIsOld(r, a, k, e.input.peer, i, Due(e.input.message, r.events(k).due));
+    }
+  }
+
+  // Between two patient wins, only the first winner's history changes.
+  lemma OthersStay(r: Run, a: nat, z: nat, b: nat, l: nat, next: nat, i: nat)
+    requires IsTerm(r, a, z, b, l) && ServerAt(r, z, l).stage == 1 && IsQuiet(r, z + 1, next) && NobodyLeads(r, next)
+    requires i in r.healthy
+    ensures OwnAt(r, next, i) == OwnAt(r, if i == l then z + 1 else b, i)
+  {
+    OnlyBestLeads(r, a, z, b, l, z); Later(r, b, z + 1);
+    forall k: nat, p: nat {:trigger ServerAt(r, k, p)} | a <= k <= next && p in r.healthy
+      ensures ServerAt(r, k, p).role.Leads? ==> p == l && k <= z && ServerAt(r, k, p).stage <= 1
+    { if k <= z { RoleStays(r, a, z, k, z, p); } else { LeadersStay(r, z + 1, next, k, next, p); } }
+    HistoryStays(r, a, if i == l then z + 1 else b, next, i);
+  }
+
+  // The first upset after a patient win in step b comes early, in step z.
+  ghost predicate FailsPatiently(r: Run, b: nat, z: nat) {
+    && WinsPatiently(r, b, StepAt(r, b).after.self) && b < z && IsQuiet(r, b, z) && IsUpset(r, z)
+    && r.closing + r.times.settle <= Now(r, b) && Now(r, z) < Now(r, b) + Attempt(r.times)
+  }
+
+  // A leader that has caught up is still the best hub, and a quorum of its neighbours isn't ahead of it.
+  lemma NotTwice(r: Run, b: nat, z: nat, next: nat, end: nat)
+    requires FailsPatiently(r, b, z) && IsQuiet(r, z + 1, next) && FailsPatiently(r, next, end)
+    ensures false
+  {
+    var l, winner := StepAt(r, b).after.self, StepAt(r, next).after.self;
+    var a := Begins(r, z, b, l);
+    var copied := CatchesUp(r, a, z, b, l);
+    var again := Begins(r, end, next, winner);
+    var _ := CatchesUp(r, again, end, next, winner);
+    OthersStay(r, a, z, b, l, next, l); OthersStay(r, a, z, b, l, next, winner);
+    assert winner == l;
+    forall p | p in NotAhead(r, b, l, copied) ensures p in NotAhead(r, next, l, OwnAt(r, next, l)) {
+      OthersStay(r, a, z, b, l, next, p);
+    }
+    Fewer(NotAhead(r, b, l, copied), NotAhead(r, next, l, OwnAt(r, next, l)));
   }
 }

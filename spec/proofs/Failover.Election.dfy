@@ -1,5 +1,4 @@
-// The election ends: a stable stretch can't be without a leader for long. Rounds stop rising, the best vote spreads,
-// and its candidate's wait ends.
+// The election ends: in a stable stretch without a leader, all neighbours of the best hub vote for it, so it wins.
 include "Failover.Quiet.dfy"
 
 module FailoverElection {
@@ -8,293 +7,253 @@ module FailoverElection {
   import opened FailoverSteps
   import opened FailoverInvariant
   import opened FailoverTime
-  import opened FailoverSilence
   import opened FailoverQuiet
 
-  ghost predicate IsLeaderless(r: Run, a: nat, z: nat) {
-    IsStable(r, a, z) && forall i: nat {:trigger ServerAt(r, a, i)} | i in r.healthy :: !ServerAt(r, a, i).role.Leads?
+  // Server p votes for l, follows it, or is that leader.
+  predicate IsFor(r: Run, k: nat, p: nat, l: nat) { p in r.healthy && ServerAt(r, k, p).vote.candidate == l }
+
+  ghost predicate IsBacked(r: Run, a: nat, b: nat, l: nat, quorum: set<nat>) {
+    && IsRun(r) && a <= b && Now(r, a) >= r.closing >= 0 && IsMajority(r, quorum)
+    && (forall k: nat, p: nat | a <= k <= b && p in quorum :: IsFor(r, k, p, l))
+    && (forall k: nat | a <= k < b :: !Fails(r, k, l))
   }
 
-  function BallotAt(r: Run, k: nat, i: nat): Ballot { BallotOf(ServerAt(r, k, i)) }
-
-  lemma Looks(r: Run, a: nat, z: nat, k: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= k <= z && i in r.healthy
-    ensures var s := ServerAt(r, k, i);
-            && s.role.Elects? && IsFit(s) && s.self == i == s.own.candidate && Now(r, k) >= Now(r, a)
-            && s.vote.candidate in r.healthy && !IsBetter(s.own, s.vote) && (s.vote.candidate == i ==> s.vote == s.own)
+  lemma BackerStep(r: Run, a: nat, b: nat, l: nat, quorum: set<nat>, k: nat, p: nat, j: nat, x: Ballot)
+    requires IsBacked(r, a, b, l, quorum) && a <= k < b && p in quorum && Acts(r, k, p) && j != l && j < r.servers
+    ensures !OutputTo(StepAt(r, k), j).closes && (IsPassing(StepAt(r, k), x) ==> x.vote.candidate == l)
   {
-    var s := ServerAt(r, k, i);
-    Settings(r); Later(r, a, k); LeadersStay(r, a, z, k, i); Shaped(r, k, i); OfRole(s); OfElector(s);
-    IsKnown(r, k, i, s.vote.candidate);
-    if s.role.Follows? { Wired(r, a, z, k, i, s.vote.candidate); LeadersStay(r, a, z, k, s.vote.candidate); }
+    var e := StepAt(r, k);
+    assert IsFor(r, k, p, l) && IsFor(r, k + 1, p, l) && !Fails(r, k, l);
+    Settings(r); Later(r, a, k); HostStep(r, k, p); Shaped(r, k, p); EndsDone(e);
+    OfRole(e.before); OfRole(e.after); OfLink(e, j);
   }
 
-  // Needs NeverVotesLower and KeepsItsHistory.
-  lemma Rises(r: Run, a: nat, z: nat, m: nat, b: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= m <= b <= z && i in r.healthy
-    ensures !Beats(BallotAt(r, m, i), BallotAt(r, b, i)) && ServerAt(r, b, i).own == ServerAt(r, m, i).own
-  {
-    for k: nat := m to b
-      invariant !Beats(BallotAt(r, m, i), BallotAt(r, k, i)) && ServerAt(r, k, i).own == ServerAt(r, m, i).own
-    {
-      Looks(r, a, z, k, i); Looks(r, a, z, k + 1, i); HostStep(r, k, i);
-      if Acts(r, k, i) { OfVote(StepAt(r, k)); }
-    }
-  }
-
-  lemma WasVoted(r: Run, a: nat, z: nat, b: nat, i: nat, j: nat, at: nat) returns (k: nat)
-    requires IsLeaderless(r, a, z) && b <= z && Now(r, b) >= Now(r, a) + r.times.message
-    requires IsPair(r, i, j) && IsOpen(r, b, i, j) && at <= |ChannelAt(r, b, i, j).notes|
-    ensures a < k <= b && Now(r, k) > Now(r, b) - r.times.message
-    ensures Item(ChannelAt(r, b, i, j), at) == BallotAt(r, k, i) && BallotAt(r, k, i).standing.Looking?
+  lemma BackerKeepsLink(r: Run, a: nat, b: nat, l: nat, quorum: set<nat>, p: nat, j: nat)
+    requires IsBacked(r, a, b, l, quorum) && Now(r, b) >= Now(r, a) + r.times.message
+    requires p in quorum && IsPair(r, p, j) && j != l && HasLink(ServerAt(r, b, j), p)
+    ensures IsOpen(r, b, p, j)
   {
     Settings(r);
-    k := Recent(r, b, i, j, at);
-    if k <= a { Later(r, k, a); }
-    Looks(r, a, z, k, i); Wired(r, a, z, k, i, j);
-    if k < b { Looks(r, a, z, k + 1, i); }
-  }
-
-  // The notification of step b is the ballot that server p had in state k.
-  lemma Teller(r: Run, a: nat, z: nat, b: nat, i: nat) returns (k: nat, p: nat)
-    requires IsLeaderless(r, a, z) && a <= b < z && Now(r, b) >= Now(r, a) + r.times.message
-    requires i in r.healthy && Acts(r, b, i) && StepAt(r, b).input.Told?
-    ensures a < k <= b && Now(r, k) > Now(r, b) - r.times.message && IsPair(r, p, i)
-    ensures StepAt(r, b).input == Told(p, BallotAt(r, k, p)) && BallotAt(r, k, p).standing.Looking?
-  {
-    p := StepAt(r, b).input.peer;
-    HostStep(r, b, i); IsKnown(r, b, i, p); Wired(r, a, z, b, i, p);
-    k := WasVoted(r, a, z, b, p, i, 1);
-  }
-
-  // Needs ChangesVoteForAReason.
-  lemma Cause(r: Run, a: nat, z: nat, b: nat, i: nat) returns (k: nat, p: nat)
-    requires IsLeaderless(r, a, z) && a <= b < z && Now(r, b) >= Now(r, a) + r.times.message
-    requires i in r.healthy && BallotAt(r, b + 1, i) != BallotAt(r, b, i)
-    ensures a < k <= b && Now(r, k) > Now(r, b) - r.times.message && p in r.healthy
-    ensures ExplainsVote(BallotAt(r, k, p), ServerAt(r, b, i), ServerAt(r, b + 1, i))
-  {
-    Looks(r, a, z, b, i); Looks(r, a, z, b + 1, i); HostStep(r, b, i); OfVote(StepAt(r, b));
-    var chosen := ServerAt(r, b, i).vote.candidate;
-    assert !Breaks(StepAt(r, b), chosen) by {
-      if chosen != i { Wired(r, a, z, b, i, chosen); BreaksNothing(r, a, z, b, i, chosen); }
-      else { Shaped(r, b, i); OfLink(StepAt(r, b), i); }
-    }
-    k, p := Teller(r, a, z, b, i);
-  }
-
-  // Each ballot reaches all servers within a message's time.
-  lemma Spreads(r: Run, a: nat, z: nat, m: nat, b: nat, p: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= m <= b <= z && p in r.healthy && i in r.healthy
-    requires Now(r, b) >= Now(r, a) + Informing(r) && Now(r, b) >= Now(r, m) + r.times.message
-    ensures !Beats(BallotAt(r, m, p), BallotAt(r, b, i))
-  {
-    if p == i { Rises(r, a, z, m, b, i); return; }
-    Looks(r, a, z, b, i);
-    var told := WasTold(r, a, z, b, i, p);
-    for k: nat := told to b
-      invariant k > told ==> IsOpen(r, k, p, i) && !Beats(ChannelAt(r, k, p, i).heard, BallotAt(r, k, i))
+    assert !IsOpen(r, a, p, j) ==> ChannelAt(r, a, p, j).until <= Now(r, b) by { LinkHolds(r, a, p, j); }
+    for k: nat := a to b
+      invariant !IsOpen(r, k, p, j) && HasLink(ServerAt(r, k, j), p) ==> ChannelAt(r, k, p, j).until <= Now(r, b)
     {
-      Wired(r, a, z, k, i, p); Wired(r, a, z, k + 1, i, p); Later(r, told, k); Rises(r, a, z, k, k + 1, i);
-      if IsTold(r, k, i, p) { Adopts(r, a, z, k, i); }
-      HostStep(r, k, i); LinkStep(r, k, p, i);
+      HostStep(r, k, j); LinkStep(r, k, p, j); Later(r, a, k);
+      if Acts(r, k, p) { BackerStep(r, a, b, l, quorum, k, p, j, NoBallot); }
+      if Acts(r, k, j) { OfLink(StepAt(r, k), p); }
     }
-    var said := WasVoted(r, a, z, b, p, i, 0);
-    if said < m { Later(r, said, m); }
-    Rises(r, a, z, m, said, p);
+    LinkPunctual(r, b, j, p);
   }
 
-  // Needs AdoptsBetterVotes.
-  lemma Adopts(r: Run, a: nat, z: nat, b: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= b < z && Now(r, b) >= Now(r, a) + r.times.message
-    requires i in r.healthy && Acts(r, b, i) && StepAt(r, b).input.Told?
-    ensures !Beats(StepAt(r, b).input.ballot, BallotAt(r, b + 1, i))
+  // Once the same quorum has backed one server for a message's time, no other server leads.
+  // Needs KeepsAQuorum.
+  lemma NoRival(r: Run, a: nat, b: nat, l: nat, quorum: set<nat>, j: nat)
+    requires IsBacked(r, a, b, l, quorum) && Now(r, b) >= Now(r, a) + r.times.message && j in r.healthy && j != l
+    ensures !ServerAt(r, b, j).role.Leads?
   {
-    var k, p := Teller(r, a, z, b, i);
-    var chosen := BallotAt(r, k, p).vote.candidate;
-    Looks(r, a, z, k, p); Looks(r, a, z, b, i); Looks(r, a, z, b + 1, i);
-    assert MayVoteFor(ServerAt(r, b, i), chosen) by {
-      if chosen != i {
-        Wired(r, a, z, b, i, chosen); LinkHolds(r, b, chosen, i); Shaped(r, b, chosen);
-        var _ := WasVoted(r, a, z, b, chosen, i, 0);
-      }
-    }
-    HostStep(r, b, i); OfVote(StepAt(r, b));
+    var s := ServerAt(r, b, j);
+    if !s.role.Leads? { return; }
+    Settings(r); Shaped(r, b, j); OfRole(s);
+    var theirs := QuorumOf(s, Backers);
+    var p := Meet(r, quorum, theirs);
+    assert IsFor(r, b, p, l);
+    IsKnown(r, b, j, p); BackerKeepsLink(r, a, b, l, quorum, p, j);
+    var x := ChannelAt(r, b, p, j).heard;
+    assert Supports(x, s) by { LinkHolds(r, b, p, j); JoiningHolds(r, b, p, j); Shaped(r, b, p); }
+    var k := Recent(r, b, p, j, 0);
+    if k < a { Later(r, k, a); }
+    assert IsFor(r, k, p, l);
+    BackerStep(r, a, b, l, quorum, k, p, j, x);
   }
 
-  lemma Best(r: Run, k: nat, servers: set<nat>) returns (best: nat)
-    requires servers != {}
-    ensures best in servers && forall i | i in servers :: !Beats(BallotAt(r, k, i), BallotAt(r, k, best))
+  function OwnAt(r: Run, k: nat, i: nat): Vote { ServerAt(r, k, i).own }
+
+  ghost predicate NobodyLeads(r: Run, k: nat) {
+    forall i: nat {:trigger ServerAt(r, k, i)} | i in r.healthy :: !ServerAt(r, k, i).role.Leads?
+  }
+
+  ghost predicate IsBest(r: Run, k: nat, l: nat) {
+    IsHub(r, l) && forall i: nat {:trigger IsHub(r, i)} | IsHub(r, i) :: !IsBetter(OwnAt(r, k, i), OwnAt(r, k, l))
+  }
+
+  lemma Best(r: Run, k: nat) returns (l: nat)
+    requires IsRun(r)
+    ensures IsBest(r, k, l)
   {
-    var one :| one in servers;
-    if servers == {one} { return one; }
-    assert servers - {one} != {} by { assert servers == (servers - {one}) + {one}; }
-    best := Best(r, k, servers - {one});
-    if Beats(BallotAt(r, k, one), BallotAt(r, k, best)) { best := one; }
-  }
-
-  ghost predicate RoundsAre(r: Run, k: nat, low: int, high: int) {
-    forall i: nat {:trigger ServerAt(r, k, i)} | i in r.healthy :: low <= ServerAt(r, k, i).round <= high
-  }
-
-  // Only a vote that overrates its candidate starts a round, and in a new round no vote does.
-  lemma {:induction false} Ceiling(r: Run, a: nat, z: nat, m: nat, top: int, b: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= m <= z && a <= b <= z && Now(r, m) >= Now(r, a) + r.times.message
-    requires i in r.healthy && forall p: nat {:trigger ServerAt(r, m, p)} | p in r.healthy ::
-               ServerAt(r, m, p).round <= top
-    ensures var s := ServerAt(r, b, i);
-            s.round <= top || (s.round == top + 1 && s.vote == ServerAt(r, a, s.vote.candidate).own)
-    decreases b
-  {
-    if b <= m { Rises(r, a, z, b, m, i); return; }
-    var last: nat := b - 1;
-    Ceiling(r, a, z, m, top, last, i); Later(r, m, last); Looks(r, a, z, last, i); Rises(r, a, z, a, last, i);
-    if BallotAt(r, b, i) != BallotAt(r, last, i) {
-      var k, p := Cause(r, a, z, last, i);
-      Ceiling(r, a, z, m, top, k, p);
+    Settings(r);
+    reveal IsFavourable();
+    l :| IsHub(r, l);
+    for n: nat := 0 to r.servers
+      invariant IsHub(r, l) && forall i: nat | i < n && IsHub(r, i) :: !IsBetter(OwnAt(r, k, i), OwnAt(r, k, l))
+    {
+      if IsHub(r, n) && IsBetter(OwnAt(r, k, n), OwnAt(r, k, l)) { l := n; }
     }
   }
 
-  ghost predicate AllVote(r: Run, k: nat, x: Ballot) {
-    forall i: nat {:trigger BallotAt(r, k, i)} | i in r.healthy :: BallotAt(r, k, i) == x
+  // Nobody leads until state u, and l is the best hub.
+  ghost predicate IsElection(r: Run, a: nat, z: nat, u: nat, l: nat) {
+    && IsStable(r, a, z) && a <= u <= z && Now(r, u) >= Now(r, a) + 3 * r.times.message > Now(r, a)
+    && NobodyLeads(r, u) && IsBest(r, u, l)
   }
 
-  // While all servers stay in one round, no better vote appears.
-  lemma {:induction false} NoBetter(r: Run, a: nat, z: nat, m: nat, end: nat, x: Ballot, b: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= m <= b <= end <= z && Now(r, m) >= Now(r, a) + r.times.message
-    requires RoundsAre(r, m, x.round, x.round) && RoundsAre(r, end, x.round, x.round) && i in r.healthy
-    requires forall p: nat {:trigger BallotAt(r, m, p)} | p in r.healthy :: !Beats(BallotAt(r, m, p), x)
-    ensures !Beats(BallotAt(r, b, i), x)
-    decreases b
+  lemma Looks(r: Run, a: nat, z: nat, u: nat, l: nat, k: nat, i: nat)
+    requires IsElection(r, a, z, u, l) && a <= k <= u && i in r.healthy
+    ensures ServerAt(r, k, i).role.Elects? && OwnAt(r, k, i) == OwnAt(r, u, i)
+    ensures OwnAt(r, u, i).candidate == i && !IsBlank(OwnAt(r, u, i))
+  { Stable(r, a, z, u, i); RoleStays(r, a, z, k, u, i); }
+
+  lemma Choice(r: Run, a: nat, z: nat, u: nat, l: nat, k: nat, i: nat)
+    requires IsElection(r, a, z, u, l) && a < k <= z && i in r.healthy && Chooses(r, k, i)
+    ensures JudgeChoice(ServerAt(r, k, i)).Allowed? && OwnAt(r, k, i) == OwnAt(r, u, i)
   {
-    if b == m { return; }
-    var last: nat := b - 1;
-    NoBetter(r, a, z, m, end, x, last, i); Later(r, m, last); Rises(r, a, z, m, last, i); Rises(r, a, z, b, end, i);
-    if BallotAt(r, b, i) != BallotAt(r, last, i) {
-      var k, p := Cause(r, a, z, last, i);
-      NoBetter(r, a, z, m, end, x, last, p); Rises(r, a, z, k, last, p); Rises(r, a, z, last, b, i);
+    Looks(r, a, z, u, l, a, i); RoleStays(r, a, z, a, k - 1, i); Stable(r, a, z, k - 1, i); Stable(r, a, z, k, i);
+    StableStep(r, a, z, k - 1, i);
+    if Acts(r, k - 1, i) { OfTerm(StepAt(r, k - 1)); }
+    if ServerAt(r, k, i).role.Elects? { OfChoice(ServerAt(r, k, i)); } else { OfWin(StepAt(r, k - 1)); }
+  }
+
+  // Each vote is blank or for a hub.
+  // Needs VotesForACandidate.
+  lemma NoBetter(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, i: nat)
+    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + r.times.message
+    requires i in r.healthy && i in r.voters && Chooses(r, b, i)
+    ensures !IsBetter(ServerAt(r, b, i).vote, OwnAt(r, u, l))
+  {
+    var k, vote := b, ServerAt(r, b, i).vote;
+    var c := vote.candidate;
+    Looks(r, a, z, u, l, u, l);
+    if IsBlank(vote) { return; }
+    if c != i {
+      var x := PeerOf(ServerAt(r, b, i), c).ballot;
+      assert x == Ballot(Looking, vote) by { Choice(r, a, z, u, l, b, i); Stable(r, a, z, b, i); }
+      IsKnown(r, b, i, c);
+      k, x := Knows(r, a, z, b, i, c, 0);
+    }
+    Choice(r, a, z, u, l, k, c); Stable(r, a, z, k, c); ReachesAQuorum(r, k, c, Linked);
+  }
+
+  // Needs StandsWithAQuorum.
+  lemma BestStands(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat)
+    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + r.times.message && Chooses(r, b, l)
+    ensures ServerAt(r, b, l).vote == OwnAt(r, u, l)
+  {
+    var s := ServerAt(r, b, l);
+    Settings(r); Stable(r, a, z, b, l);
+    forall p | p in Reached(r, l) ensures IsIn(s, Able, p) { if p != l { var k, x := Knows(r, a, z, b, l, p, 0); } }
+    Includes(s, Able, Reached(r, l)); Choice(r, a, z, u, l, b, l); NoBetter(r, a, z, u, l, b, l);
+  }
+
+  // Needs VotesForTheBest.
+  lemma VotesForBest(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, i: nat)
+    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + 2 * r.times.message
+    requires i in Reached(r, l) && Chooses(r, b, i) && !ServerAt(r, b, l).role.Follows?
+    ensures ServerAt(r, b, i).vote == OwnAt(r, u, l)
+  {
+    if i == l { BestStands(r, a, z, u, l, b); return; }
+    var k, x := Knows(r, a, z, b, i, l, 0);
+    RoleStays(r, a, z, k, b, l); Stable(r, a, z, b, i); Choice(r, a, z, u, l, b, i); Looks(r, a, z, u, l, u, l);
+    BestStands(r, a, z, u, l, k); NoBetter(r, a, z, u, l, b, i);
+  }
+
+  ghost predicate HasNoRival(r: Run, k: nat, l: nat) {
+    forall i: nat {:trigger ServerAt(r, k, i)} | i in r.healthy && i != l :: !ServerAt(r, k, i).role.Leads?
+  }
+
+  lemma BacksBest(r: Run, a: nat, z: nat, u: nat, l: nat, k: nat, b: nat, i: nat)
+    requires IsElection(r, a, z, u, l) && a < k <= z && Now(r, k) >= Now(r, a) + 2 * r.times.message
+    requires i in Reached(r, l) && k - 1 <= b <= z && HasNoRival(r, b, l)
+    ensures IsFor(r, k, i, l)
+  {
+    forall p | p in {i, l} && !Chooses(r, k, p) ensures IsFor(r, k, p, l) {
+      Stable(r, a, z, k, p); RoleStays(r, a, z, k - 1, k, p);
+      if ServerAt(r, k, p).role.Follows? { LedBefore(r, a, z, k, p); }
+      LeadersStay(r, a, z, k - 1, b, ServerAt(r, k, p).vote.candidate);
+    }
+    assert Chooses(r, k, l) || IsFor(r, k, l, l);
+    if Chooses(r, k, i) { Stable(r, a, z, k, l); VotesForBest(r, a, z, u, l, k, i); Looks(r, a, z, u, l, u, l); }
+  }
+
+  lemma {:induction false} OnlyBestLeads(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat)
+    requires IsElection(r, a, z, u, l) && u <= b <= z
+    ensures HasNoRival(r, b, l)
+  {
+    if b == u { return; }
+    OnlyBestLeads(r, a, z, u, l, b - 1); Later(r, u, b);
+    var first := When(r, Now(r, a) + 2 * r.times.message);
+    forall k: nat, p: nat | first <= k <= b && p in Reached(r, l) ensures IsFor(r, k, p, l) {
+      BacksBest(r, a, z, u, l, k, b - 1, p);
+    }
+    forall k: nat | first <= k < b ensures !Fails(r, k, l) { assert !IsUpset(r, k); }
+    forall j: nat | j in r.healthy && j != l ensures !ServerAt(r, b, j).role.Leads? {
+      NoRival(r, first, b, l, Reached(r, l), j);
     }
   }
 
-  // If all servers stay in one round for twice a message's time, they agree on a vote for good.
-  lemma {:induction false} Agreement(r: Run, a: nat, z: nat, m: nat, end: nat, best: nat, b: nat, i: nat)
-    requires IsLeaderless(r, a, z) && a <= m <= end <= z && m <= b <= z && i in r.healthy && best in r.healthy
-    requires Now(r, m) >= Now(r, a) + Informing(r)
-    requires Now(r, end) >= Now(r, m) + 2 * r.times.message && Now(r, b) >= Now(r, m) + r.times.message
-    requires var x := BallotAt(r, m, best);
-             && RoundsAre(r, m, x.round, x.round) && RoundsAre(r, end, x.round, x.round)
-             && forall p: nat {:trigger BallotAt(r, m, p)} | p in r.healthy :: !Beats(BallotAt(r, m, p), x)
-    ensures BallotAt(r, b, i) == BallotAt(r, m, best)
-    decreases b
+  // The best hub hears nothing but votes for itself, also once it leads.
+  lemma {:induction false} HearsSupport(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, p: nat, at: nat)
+    requires IsElection(r, a, z, u, l) && a <= b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
+    requires IsPair(r, p, l) && p in r.voters && IsOpen(r, b, p, l) && at <= |ChannelAt(r, b, p, l).notes|
+    ensures Item(ChannelAt(r, b, p, l), at) == Ballot(Looking, OwnAt(r, u, l))
   {
-    Looks(r, a, z, b, i); Looks(r, a, z, m, best);
-    if b <= end {
-      Spreads(r, a, z, m, b, best, i); NoBetter(r, a, z, m, end, BallotAt(r, m, best), b, i);
+    if b <= u {
+      var k, x := Knows(r, a, z, b, l, p, at);
+      Looks(r, a, z, u, l, k, p); Looks(r, a, z, u, l, k, l); VotesForBest(r, a, z, u, l, k, p);
       return;
     }
-    var last: nat := b - 1;
-    Later(r, end, last); Agreement(r, a, z, m, end, best, last, i); Looks(r, a, z, last, i);
-    if BallotAt(r, b, i) != BallotAt(r, last, i) {
-      var k, p := Cause(r, a, z, last, i);
-      if k < m { Later(r, k, m); }
-      Agreement(r, a, z, m, end, best, k, p);
-    }
+    var k: nat := b - 1;
+    Later(r, u, k); HostStep(r, k, p); LinkStep(r, k, p, l); Wired(r, a, z, k, l, p);
+    var known := |ChannelAt(r, k, p, l).notes|;
+    if Acts(r, k, l) && StepAt(r, k).input.Told? && StepAt(r, k).input.peer == p {
+      HearsSupport(r, a, z, u, l, k, p, at + 1);
+    } else if at <= known { HearsSupport(r, a, z, u, l, k, p, at); }
+    else { TellsSupport(r, a, z, u, l, k, p, at - known - 1); }
   }
 
-  // Within three times a message's time, the rounds stay equal for twice that time.
-  lemma OneRound(r: Run, a: nat, z: nat) returns (m: nat, end: nat, round: int)
-    requires IsLeaderless(r, a, z) && Now(r, z) >= Now(r, a) + Informing(r) + 6 * r.times.message
-    ensures a <= m <= end <= z && RoundsAre(r, m, round, round) && RoundsAre(r, end, round, round)
-    ensures Now(r, a) + Informing(r) <= Now(r, m) <= Now(r, a) + Informing(r) + 4 * r.times.message
-    ensures Now(r, end) == Now(r, m) + 2 * r.times.message
+  lemma TellsSupport(r: Run, a: nat, z: nat, u: nat, l: nat, k: nat, p: nat, n: nat)
+    requires IsElection(r, a, z, u, l) && u <= k < z && IsPair(r, p, l) && p in r.voters
+    requires Acts(r, k, p) && n < |OutputTo(StepAt(r, k), l).told|
+    ensures OutputTo(StepAt(r, k), l).told[n] == Ballot(Looking, OwnAt(r, u, l))
   {
-    Settings(r);
-    var time, d := Now(r, a) + Informing(r), r.times.message;
-    var first := When(r, time);
-    var best := Best(r, first, r.healthy);
-    var top := ServerAt(r, first, best).round;
-    forall p: nat {:trigger ServerAt(r, first, p)} | p in r.healthy ensures ServerAt(r, first, p).round <= top {
-      assert !Beats(BallotAt(r, first, p), BallotAt(r, first, best));
-    }
-    m := When(r, time + d);
-    end := When(r, time + 3 * d);
-    round := top;
-    if late: nat :| late in r.healthy && ServerAt(r, end, late).round > top {
-      round := top + 1;
-      var raised := end;
-      m := When(r, time + 4 * d);
-      end := When(r, time + 6 * d);
-      forall k: nat, i: nat {:trigger ServerAt(r, k, i)} | (k == m || k == end) && i in r.healthy
-        ensures ServerAt(r, k, i).round == round
-      { Spreads(r, a, z, raised, k, late, i); Ceiling(r, a, z, first, top, k, i); }
-    } else {
-      forall k: nat, i: nat {:trigger ServerAt(r, k, i)} | (k == m || k == end) && i in r.healthy
-        ensures ServerAt(r, k, i).round == round
-      { Spreads(r, a, z, first, k, best, i); Rises(r, a, z, k, end, i); }
-    }
+    OnlyBestLeads(r, a, z, u, l, k + 1); Stable(r, a, z, k + 1, l); Stable(r, a, z, k + 1, p); Stable(r, a, z, k, p);
+    StableStep(r, a, z, k, p); RoleStays(r, a, z, k, k + 1, p); Wired(r, a, z, k + 1, p, l); Later(r, u, k + 1);
+    OfBallots(StepAt(r, k), l);
+    assert OutputTo(StepAt(r, k), l).told[n] == BallotOf(ServerAt(r, k + 1, p));
+    VotesForBest(r, a, z, u, l, k + 1, p);
+  }
+
+  lemma HasSupport(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, p: nat)
+    requires IsElection(r, a, z, u, l) && a <= b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
+    requires IsPair(r, p, l) && p in r.voters
+    ensures PeerOf(ServerAt(r, b, l), p).ballot == Ballot(Looking, OwnAt(r, u, l))
+  {
+    var k, x := Knows(r, a, z, b, l, p, 0);
+    HearsSupport(r, a, z, u, l, b, p, 0);
   }
 
   // Needs AwaitsLateVotes.
-  lemma IsWinning(r: Run, a: nat, z: nat, m: nat, x: Ballot, b: nat)
-    requires IsLeaderless(r, a, z) && a <= m <= b <= z && Now(r, m) >= Now(r, a) + Informing(r)
-    requires Now(r, b) >= Now(r, m) + r.times.message && x.vote.candidate in r.healthy
-    requires forall k: nat | m <= k <= z :: AllVote(r, k, x)
-    ensures var s := ServerAt(r, b, x.vote.candidate);
-            IsCandidate(s) && IsFit(s) && s.settling && IsQuorum(s, Voters) && BallotOf(s) == x
+  lemma IsWinning(r: Run, a: nat, z: nat, l: nat, b: nat)
+    requires IsElection(r, a, z, z, l) && a < b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
+    ensures IsWaiting(ServerAt(r, b, l)) && ServerAt(r, b, l).vote == OwnAt(r, z, l)
   {
-    var c := x.vote.candidate;
-    var s := ServerAt(r, b, c);
-    Settings(r); Looks(r, a, z, b, c); Shaped(r, b, c);
-    assert AllVote(r, b, x) && BallotAt(r, b, c) == x;
-    forall p: nat {:trigger PeerOf(s, p)} ensures Agrees(s, p) && (p in r.healthy ==> IsIn(s, Voters, p)) {
-      IsKnown(r, b, c, p);
-      if IsPair(r, c, p) {
-        var k := Knows(r, a, z, b, c, p);
-        if k < m { Later(r, k, m); }
-        assert AllVote(r, k, x) && BallotAt(r, k, p) == x;
-        if k < b { Looks(r, a, z, k + 1, p); }
-        Looks(r, a, z, k, p);
-      }
-    }
-    Includes(s, Voters, r.healthy); OfElector(s);
+    var s := ServerAt(r, b, l);
+    Settings(r); Looks(r, a, z, z, l, b, l); Looks(r, a, z, z, l, b - 1, l); Stable(r, a, z, b, l);
+    BestStands(r, a, z, z, l, b);
+    forall p | p in Reached(r, l) ensures IsIn(s, Supporters, p) { if p != l { HasSupport(r, a, z, z, l, b, p); } }
+    Includes(s, Supporters, Reached(r, l)); OfElector(s);
   }
 
+  // Needs KeepsItsWait and EndsTheWait.
   lemma ElectionEnds(r: Run, a: nat, z: nat)
-    requires IsLeaderless(r, a, z)
-    ensures Now(r, z) < Now(r, a) + r.times.resend + r.times.settle + 11 * r.times.message
+    requires IsStable(r, a, z) && Now(r, z) >= Now(r, a) + r.times.settle + 4 * r.times.message
+    ensures !NobodyLeads(r, z)
   {
-    if Now(r, z) < Now(r, a) + r.times.resend + r.times.settle + 11 * r.times.message { return; }
+    if !NobodyLeads(r, z) { return; }
     Settings(r);
-    var m, end, round := OneRound(r, a, z);
-    var best := Best(r, m, r.healthy);
-    var x := BallotAt(r, m, best);
-    var c := x.vote.candidate;
-    Looks(r, a, z, m, best);
-    var agreed := When(r, Now(r, m) + r.times.message);
-    forall p: nat {:trigger BallotAt(r, m, p)} | p in r.healthy ensures !Beats(BallotAt(r, m, p), x) {}
-    forall k: nat | agreed <= k <= z ensures AllVote(r, k, x) {
-      forall i: nat {:trigger BallotAt(r, k, i)} | i in r.healthy ensures BallotAt(r, k, i) == x {
-        Agreement(r, a, z, m, end, best, k, i);
-      }
-    }
-    IsWinning(r, a, z, agreed, x, end);
-    assert Settles in HostAt(r, end, c).alarms by { Sound(r, end, c); }
-    var k := AlarmRings(r, end, z, c, Settles);
-    Later(r, end, k); Later(r, end, k + 1); IsWinning(r, a, z, agreed, x, k); IsWinning(r, a, z, agreed, x, k + 1);
-    KeepsWaiting(r, a, z, k, c);
-  }
-
-  // Needs SetsTheWait and EndsTheWait.
-  lemma KeepsWaiting(r: Run, a: nat, z: nat, k: nat, c: nat)
-    requires IsStable(r, a, z) && a <= k < z && c in r.healthy && Acts(r, k, c)
-    requires var s, t := ServerAt(r, k, c), ServerAt(r, k + 1, c);
-             IsCandidate(s) && IsFit(s) && s.settling && IsQuorum(s, Voters) && t.settling && BallotOf(t) == BallotOf(s)
-    ensures StepAt(r, k).input != Fired(Settles) && Settles !in StepAt(r, k).armed
-  {
-    var e := StepAt(r, k);
-    HostStep(r, k, c); Later(r, a, k); OfWait(e);
-    if e.input.Connected? || e.input.Disconnected? {
-      if e.input.peer in r.healthy { Wired(r, a, z, k, c, e.input.peer); } else { Outside(r, k, c, e.input.peer); }
-    }
+    var l := Best(r, z);
+    var b := When(r, Now(r, a) + 3 * r.times.message);
+    assert Settles in HostAt(r, b, l).alarms by { IsWinning(r, a, z, l, b); Sound(r, b, l); }
+    var k := AlarmRings(r, b, z, l, Settles);
+    IsWinning(r, a, z, l, k); IsWinning(r, a, z, l, k + 1); StableStep(r, a, z, k, l); Stable(r, a, z, k, l);
+    OfWait(StepAt(r, k)); HearsSupport(r, a, z, z, l, k, StepAt(r, k).input.peer, 1);
   }
 }

@@ -7,12 +7,22 @@ module FailoverInvariant {
   import opened FailoverSystem
   import opened FailoverSteps
 
-  ghost predicate HostIsSound(r: Run, now: int, h: Host, i: nat) {
-    var s := h.server;
-    && IsShaped(r, s, i) && IsDone(s) && |h.disk| == s.writes
+  ghost predicate HasDeadlines(r: Run, now: int, h: Host) {
     && (forall alarm | alarm in h.alarms :: h.alarms[alarm] <= now + LengthOf(r, alarm))
     && (forall w | 0 <= w < |h.disk| :: h.disk[w].due <= Soon(now, r.times.write))
     && (forall p: nat :: h.lacks(p) <= Soon(now, r.times.reopen))
+  }
+
+  lemma {:induction false} DeadlinesHold(r: Run, k: nat, i: nat)
+    ensures HasDeadlines(r, Now(r, k), HostAt(r, k, i))
+  {
+    reveal HostAt(), Now();
+    if k > 0 { DeadlinesHold(r, k - 1, i); }
+  }
+
+  ghost predicate HostIsSound(r: Run, h: Host, i: nat) {
+    var s := h.server;
+    && IsShaped(r, s, i) && IsDone(s) && |h.disk| == s.writes
     && (if s.role.Elects? then Resend in h.alarms && (s.settling ==> Settles in h.alarms) else TimeoutOf(s) in h.alarms)
     && (IsEstablished(s) ==> Heartbeat in h.alarms)
     && (s.stalled ==> h.disk != [] && h.disk[0].due <= r.times.write)
@@ -21,40 +31,41 @@ module FailoverInvariant {
   // Needs SetsResend, SetsHeartbeat, Recovers and TracksItsWrites.
   lemma {:induction false} HostHolds(r: Run, k: nat, i: nat)
     requires IsPossible(r) && i in r.healthy
-    ensures HostIsSound(r, Now(r, k), HostAt(r, k, i), i)
+    ensures HostIsSound(r, HostAt(r, k, i), i)
   {
     if k == 0 {
-      assert HostAt(r, k, i) == Host(Blank(r, i), map[Resend := r.start], [], _ => r.times.reopen) by {
-        reveal HostAt();
-      }
-      assert Now(r, k) == r.start by { reveal Now(); }
+      reveal HostAt();
       assert IsDone(Blank(r, i)) by { reveal IsDone(); }
     } else {
       HostHolds(r, k - 1, i);
       HostStep(r, k - 1, i);
       if Acts(r, k - 1, i) {
         var e := StepAt(r, k - 1);
-        EndsDone(e); OfDisk(e); OfTimers(e); OfWait(e);
+        DeadlinesHold(r, k - 1, i); EndsDone(e); OfDisk(e); OfTimers(e); OfWait(e);
       }
     }
+  }
+
+  predicate IsFit(r: Run, s: Server) {
+    s.voters == r.voters && !s.changing && !s.stalled && (MayVote(s) <==> s.self in r.voters)
   }
 
   // All that a lemma needs to know of one server.
   lemma Sound(r: Run, k: nat, i: nat)
     requires IsPossible(r) && i in r.healthy
-    ensures HostIsSound(r, Now(r, k), HostAt(r, k, i), i) && IsPunctual(r, k, i)
-    ensures i < r.voters && ServerAt(r, k, i) == HostAt(r, k, i).server
-    ensures Now(r, k) >= r.times.write ==> IsFit(ServerAt(r, k, i))
+    ensures HostIsSound(r, HostAt(r, k, i), i) && HasDeadlines(r, Now(r, k), HostAt(r, k, i)) && IsPunctual(r, k, i)
+    ensures i < r.servers && ServerAt(r, k, i) == HostAt(r, k, i).server
+    ensures Now(r, k) >= r.times.write ==> IsFit(r, ServerAt(r, k, i))
   {
-    HostHolds(r, k, i); Punctual(r, k, i);
-    assert i < r.voters by { reveal IsPossible(); }
+    HostHolds(r, k, i); DeadlinesHold(r, k, i); Punctual(r, k, i);
+    assert i < r.servers by { reveal IsPossible(); }
     assert HostAt(r, k, i).disk != [] ==> HostAt(r, k, i).disk[0] in HostAt(r, k, i).disk;
   }
 
   lemma Shaped(r: Run, k: nat, i: nat)
     requires IsPossible(r) && i in r.healthy
-    ensures IsShaped(r, ServerAt(r, k, i), i) && IsDone(ServerAt(r, k, i)) && i < r.voters
-    ensures Now(r, k) >= r.times.write ==> IsFit(ServerAt(r, k, i))
+    ensures IsShaped(r, ServerAt(r, k, i), i) && IsDone(ServerAt(r, k, i)) && i < r.servers
+    ensures Now(r, k) >= r.times.write ==> IsFit(r, ServerAt(r, k, i))
   { Sound(r, k, i); }
 
   // The notifications of a channel, from the last that has arrived to the last that was sent.
@@ -66,8 +77,8 @@ module FailoverInvariant {
 
   ghost predicate IsTimely(r: Run, now: int, c: Channel) {
     var due := Soon(now, r.times.message);
-    if c.Closed? then c.until <= due
-    else (forall n | 0 <= n < |c.notes| :: c.notes[n].due <= due) && forall m | m in c.mail :: m.due <= due
+    && (forall m | m in c.mail :: m.due <= due)
+    && if c.Closed? then c.until <= due else forall n | 0 <= n < |c.notes| :: c.notes[n].due <= due
   }
 
   ghost predicate IsInformed(from: Server, to: Server, c: Channel)
@@ -75,17 +86,18 @@ module FailoverInvariant {
   {
     && (if !PeerOf(from, to.self).linked then c.notes == [] && c.heard == NoBallot
         else if IsFollower(from, to.self) then HasNoLeader(Newest(c)) else Newest(c) == BallotOf(from))
-    && (PeerOf(to, from.self).ballot.standing.Unknown? || PeerOf(to, from.self).ballot == c.heard)
+    && PeerOf(to, from.self).ballot == c.heard
     && (IsFollower(to, from.self) ==> c.heard.standing.Leading?)
   }
 
   ghost predicate LinkIsSound(r: Run, k: nat, i: nat, j: nat) {
     var c, back := ChannelAt(r, k, i, j), ChannelAt(r, k, j, i);
     && IsTimely(r, Now(r, k), c)
-    && if c.Closed? then back == c else back.Open? && IsInformed(ServerAt(r, k, i), ServerAt(r, k, j), c)
+    && c.Open? == back.Open? && (c.Open? ==> IsInformed(ServerAt(r, k, i), ServerAt(r, k, j), c))
   }
 
   // Needs AnnouncesChanges, ForgetsClosedLinks, KnowsItsLeader, KnowsItsLinks and LeavesAFormerLeader.
+  // Needs RemembersBallots and FollowsOnlyLeaders.
   lemma {:induction false} LinkHolds(r: Run, k: nat, i: nat, j: nat)
     requires IsRun(r) && IsPair(r, i, j)
     ensures LinkIsSound(r, k, i, j)
@@ -97,23 +109,33 @@ module FailoverInvariant {
     var e := StepAt(r, m);
     if !IsOpen(r, k, i, j) {
     } else if Acts(r, m, i) {
-      OfLink(e, j); OfBallots(e, j); OfTerm(e); OfVote(e); OfEntry(e.before, j); OfRole(e.before);
+      OfLink(e, j); OfBallots(e, j); OfTerm(e); OfEntry(e.before, j); OfRole(e.before);
     } else if Acts(r, m, j) {
-      EndsDone(e); OfLink(e, i); OfBallots(e, i); OfTerm(e); OfVote(e); OfEntry(e.after, i);
+      EndsDone(e); OfLink(e, i); OfBallots(e, i); OfTerm(e); OfEntry(e.after, i); OfEntry(e.before, i);
     } else {
       OfEntry(ServerAt(r, m, j), i); OfRole(ServerAt(r, m, j));
     }
   }
 
-  // The links to the other servers.
+  // The links that don't work.
   lemma {:induction false} Outside(r: Run, k: nat, i: nat, p: nat)
-    requires IsRun(r) && i in r.healthy && p !in r.healthy
-    ensures ChannelAt(r, k, p, i) == Closed(r.times.sync)
-    ensures Now(r, k) >= r.times.sync ==> !HasLink(ServerAt(r, k, i), p)
+    requires IsRun(r) && i in r.healthy && !IsPair(r, i, p)
+    ensures ChannelAt(r, k, p, i) == Closed(r.closing, {})
+    ensures Now(r, k) >= r.closing ==> !HasLink(ServerAt(r, k, i), p)
   {
     Settings(r);
     if k == 0 { reveal ChannelAt(); } else { Outside(r, k - 1, i, p); HostStep(r, k - 1, i); LinkStep(r, k - 1, p, i); }
-    LinkPunctual(r, k, i, p);
+    if p == i { Shaped(r, k, i); } else { LinkPunctual(r, k, i, p); }
+  }
+
+  // Once those have closed, a server knows only of its neighbours.
+  lemma IsKnown(r: Run, k: nat, i: nat, p: nat)
+    requires IsRun(r) && i in r.healthy && Now(r, k) >= r.closing
+    ensures var it := PeerOf(ServerAt(r, k, i), p);
+            if it.linked then IsPair(r, i, p) else it.ballot == NoBallot && it.stage == 0
+  {
+    Shaped(r, k, i); OfEntry(ServerAt(r, k, i), p);
+    if !IsPair(r, i, p) { Outside(r, k, i, p); }
   }
 
   ghost predicate Carries(c: Channel, stage: nat) requires c.Open? { exists m | m in c.mail :: StageOf(m.it) == stage }
@@ -129,7 +151,7 @@ module FailoverInvariant {
     && known <= mine + (if IsOdd(mine) then 1 else 0) && mine <= known + (if IsOdd(known) then 0 else 1)
     && (forall m | m in up.mail && IsOdd(StageOf(m.it)) :: StageOf(m.it) <= mine)
     && (forall m | m in down.mail && !IsOdd(StageOf(m.it)) :: StageOf(m.it) <= known)
-    && (known < mine ==> Carries(up, mine) || (mine == 1 && HasResignation(down)))
+    && (known < mine ==> Carries(up, mine) || (mine == 1 && HasResignation(down)) || (mine == 3 && l.copies))
     && (mine < known ==> Carries(down, known))
   }
 
@@ -157,6 +179,12 @@ module FailoverInvariant {
     }
   }
 
+  // Needs CopiesFromAFollower and FinishesTheCopy.
+  lemma KeepsCopying(e: Step)
+    requires DoesItsDuties(e) && IsDone(e.before) && |e.before.peers| == |e.after.peers|
+    ensures e.before.copies && Stays(e, Leads) ==> e.after.copies && e.after.recent == e.before.recent
+  { if e.before.copies && Stays(e, Leads) { OfRole(e.before); OfCatchUp(e, e.before.recent.candidate); } }
+
   // Needs LeaderMovesOn.
   lemma LeaderKeepsStep(r: Run, k: nat, f: nat, l: nat)
     requires IsRun(r) && IsPair(r, f, l) && Acts(r, k, l) && Joins(r, k, f, l)
@@ -166,6 +194,7 @@ module FailoverInvariant {
     if !IsOpen(r, k + 1, f, l) || !IsOpen(r, k + 1, l, f) { return; }
     var e, down := StepAt(r, k), ChannelAt(r, k + 1, l, f);
     Shaped(r, k, l); EndsDone(e); OfLink(e, f); OfJoining(e, f); OfEntry(e.after, f); OfEntry(e.before, f);
+    KeepsCopying(e);
     assert forall n | n in ChannelAt(r, k, l, f).notes :: n in down.notes;
     if Owed(e, f) > 0 && PeerOf(e.after, f).linked {
       var m :| m in OutputTo(e, f).sent && StageOf(m) == Owed(e, f);
@@ -203,6 +232,32 @@ module FailoverInvariant {
     }
   }
 
+  // While a leader copies, its request or the end of the answer is under way.
+  // Needs AsksForHistory and SendsItsHistory.
+  lemma {:induction false} CopyIsUnderWay(r: Run, k: nat, f: nat, l: nat) returns (due: int)
+    requires IsRun(r) && IsPair(r, f, l) && IsOpen(r, k, f, l) && CopiesFrom(ServerAt(r, k, l), f)
+    ensures Due(Fetch, due) in ChannelAt(r, k, l, f).mail || Due(Copy(true), due) in ChannelAt(r, k, f, l).mail
+  {
+    assert k > 0 by { reveal ChannelAt(); }
+    var m: nat := k - 1;
+    var e := StepAt(r, m);
+    Source(r, k, f, l); HostStep(r, m, f); HostStep(r, m, l); LinkStep(r, m, f, l); LinkStep(r, m, l, f);
+    if Acts(r, m, l) { Shaped(r, m, l); KeepsCopying(e); OfCatchUp(e, f); }
+    due := Soon(Now(r, m), r.times.message);
+    if !ServerAt(r, m, l).copies { return; }
+    if Acts(r, m, f) && e.input == Received(l, Fetch) { Source(r, m, f, l); OfCatchUp(e, l); return; }
+    due := CopyIsUnderWay(r, m, f, l);
+  }
+
+  lemma Source(r: Run, k: nat, f: nat, l: nat)
+    requires IsRun(r) && IsPair(r, f, l) && IsOpen(r, k, f, l) && CopiesFrom(ServerAt(r, k, l), f)
+    ensures StageUnder(ServerAt(r, k, f), l) == 3 && IsOpen(r, k, l, f)
+    ensures HasLink(ServerAt(r, k, f), l) && HasLink(ServerAt(r, k, l), f)
+  {
+    Shaped(r, k, f); Shaped(r, k, l); LinkHolds(r, k, f, l); JoiningHolds(r, k, f, l);
+    OfRole(ServerAt(r, k, f)); OfRole(ServerAt(r, k, l)); OfEntry(ServerAt(r, k, l), f);
+  }
+
   // A leader counts a follower that has its vote, or will by the first deadline.
   ghost predicate IsCounted(r: Run, k: nat, f: nat, l: nat) {
     var s, it, up := ServerAt(r, k, f), PeerOf(ServerAt(r, k, l), f), ChannelAt(r, k, f, l);
@@ -213,7 +268,7 @@ module FailoverInvariant {
 
   // Needs CountsVoters and AnnouncesItsVote.
   lemma {:induction false} CountingHolds(r: Run, k: nat, f: nat, l: nat)
-    requires IsRun(r) && IsPair(r, f, l)
+    requires IsRun(r) && IsPair(r, f, l) && f in r.voters
     ensures IsCounted(r, k, f, l)
   {
     if k == 0 { reveal ChannelAt(); return; }

@@ -1,5 +1,5 @@
-// An *upset* is a step in which a server begins or ceases to lead, or a follower's time is up. Soon after the last
-// upset, all links are open and each follower has a leader that really leads. Such a stretch is *stable*.
+// An *upset* is a step in which a leader steps down, or a follower's time is up. Soon after the last upset, all working
+// links are open and each follower has a leader that really leads. Such a stretch is *stable*.
 include "Failover.Silence.dfy"
 
 module FailoverQuiet {
@@ -10,39 +10,59 @@ module FailoverQuiet {
   import opened FailoverTime
   import opened FailoverSilence
 
-  predicate IsUpset(event: Event) {
-    && event.Act?
-    && var s, t := event.step.before, event.step.after;
-       s.role.Leads? != t.role.Leads? || (s.role.Follows? && event.step.input == Fired(TimeoutOf(s)))
+  predicate Fails(r: Run, k: nat, i: nat) {
+    var e, s := StepAt(r, k), StepAt(r, k).before;
+    && Acts(r, k, i)
+    && if s.role.Leads? then !e.after.role.Leads?
+       else s.role.Follows? && e.input == Fired(TimeoutOf(s)) && IsOpen(r, k, s.vote.candidate, i)
   }
+
+  predicate IsUpset(r: Run, k: nat) { Fails(r, k, StepAt(r, k).after.self) }
 
   ghost predicate IsQuiet(r: Run, a: nat, z: nat) {
-    IsRun(r) && a <= z && Now(r, a) >= r.times.sync && forall k: nat {:trigger IsUpset(r.events(k))} | a <= k < z ::
-      !IsUpset(r.events(k))
+    IsRun(r) && a <= z && Now(r, a) >= r.closing >= 0 && forall k: nat | a <= k < z :: !IsUpset(r, k)
   }
 
-  lemma LeadersStay(r: Run, a: nat, z: nat, b: nat, i: nat)
-    requires IsQuiet(r, a, z) && a <= b <= z
-    ensures ServerAt(r, b, i).role.Leads? == ServerAt(r, a, i).role.Leads?
+  lemma LeadersStay(r: Run, a: nat, z: nat, m: nat, b: nat, i: nat)
+    requires IsQuiet(r, a, z) && a <= m <= b <= z
+    ensures ServerAt(r, m, i).role.Leads? ==> ServerAt(r, b, i).role.Leads?
   {
-    for k: nat := a to b invariant ServerAt(r, k, i).role.Leads? == ServerAt(r, a, i).role.Leads? {
+    for k: nat := m to b invariant ServerAt(r, m, i).role.Leads? ==> ServerAt(r, k, i).role.Leads? {
       HostStep(r, k, i); Later(r, a, k);
-      assert !IsUpset(r.events(k));
+      assert !IsUpset(r, k);
     }
   }
 
-  // What a link says about who leads is true.
-  lemma KnowsLeaders(r: Run, a: nat, z: nat, b: nat, i: nat, j: nat, at: nat)
-    requires IsQuiet(r, a, z) && b <= z && Now(r, b) >= Now(r, a) + r.times.message
-    requires IsPair(r, i, j) && IsOpen(r, b, i, j) && at <= |ChannelAt(r, b, i, j).notes|
-    ensures var x := Item(ChannelAt(r, b, i, j), at);
-            (at == 0 && x == NoBallot) || x.standing.Leading? == ServerAt(r, b, i).role.Leads?
+  // A resignation that is under way is from before the quiet stretch.
+  lemma {:induction false} ResignationIsOld(r: Run, a: nat, z: nat, b: nat, i: nat, j: nat, at: nat)
+    requires IsQuiet(r, a, z) && a <= b <= z && IsPair(r, i, j) && IsOpen(r, b, i, j)
+    requires var c := ChannelAt(r, b, i, j);
+             at < |c.notes| && Item(c, at).standing.Leading? && !c.notes[at].it.standing.Leading?
+    ensures ChannelAt(r, b, i, j).notes[at].due <= Now(r, a) + r.times.message
   {
-    Settings(r);
-    var k := Recent(r, b, i, j, at);
-    if k <= a { Later(r, k, a); }
-    LeadersStay(r, a, z, k, i); LeadersStay(r, a, z, b, i);
-    if k < b { LeadersStay(r, a, z, k + 1, i); }
+    if a == b { LinkHolds(r, a, i, j); return; }
+    var k: nat := b - 1;
+    HostStep(r, k, i); LinkStep(r, k, i, j);
+    if IsTold(r, k, j, i) { ResignationIsOld(r, a, z, k, i, j, at + 1); }
+    else if at < |ChannelAt(r, k, i, j).notes| { ResignationIsOld(r, a, z, k, i, j, at); }
+    else {
+      Settings(r); Later(r, a, k); Shaped(r, k, i); LinkHolds(r, k, i, j); LeadersStay(r, a, z, k, b, i);
+      OfBallots(StepAt(r, k), j); OfTerm(StepAt(r, k));
+      assert false;
+    }
+  }
+
+  lemma NobodyResigns(r: Run, a: nat, z: nat, b: nat, f: nat, l: nat)
+    requires IsQuiet(r, a, z) && a <= b <= z && Now(r, b) >= Now(r, a) + r.times.message
+    requires IsPair(r, f, l) && IsOpen(r, b, l, f) && IsFollower(ServerAt(r, b, f), l)
+    ensures !HasResignation(ChannelAt(r, b, l, f))
+  {
+    var c := ChannelAt(r, b, l, f);
+    assert c.heard.standing.Leading? by { LinkHolds(r, b, l, f); Shaped(r, b, l); }
+    for at := 0 to |c.notes| invariant forall n | 0 <= n < at :: c.notes[n].it.standing.Leading? {
+      assert Now(r, b) < c.notes[at].due by { LinkPunctual(r, b, f, l); assert c.notes[at] in c.notes; }
+      if !c.notes[at].it.standing.Leading? { ResignationIsOld(r, a, z, b, l, f, at); }
+    }
   }
 
   // Needs FollowerStays.
@@ -53,11 +73,12 @@ module FailoverQuiet {
   {
     Settings(r); HostStep(r, k, i); Shaped(r, k, j);
     if k < a { Later(r, k, a); }
-    assert !IsUpset(r.events(k));
+    assert !IsUpset(r, k);
     if ServerAt(r, k, i).role.Elects? { KeepsCandidate(r, k, i, j); return; }
     OfLink(StepAt(r, k), j); OfTerm(StepAt(r, k));
     if ChannelAt(r, k, j, i).notes != [] && IsFollower(ServerAt(r, k, i), j) {
-      LinkHolds(r, k, j, i); KnowsLeaders(r, a, z, k, j, i, 0); KnowsLeaders(r, a, z, k, j, i, 1);
+      NobodyResigns(r, a, z, k, i, j);
+      assert ChannelAt(r, k, j, i).notes[0] in ChannelAt(r, k, j, i).notes;
     }
   }
 
@@ -88,7 +109,7 @@ module FailoverQuiet {
 
   opaque ghost predicate IsSettled(r: Run, k: nat) {
     forall i: nat, j: nat | IsPair(r, i, j) ::
-      IsWired(r, k, i, j) && (IsFollower(ServerAt(r, k, i), j) ==> ServerAt(r, k, j).role.Leads?)
+      IsWired(r, k, i, j) && (IsFollower(ServerAt(r, k, i), j) ==> !HasResignation(ChannelAt(r, k, j, i)))
   }
 
   ghost predicate IsStable(r: Run, a: nat, z: nat) {
@@ -97,16 +118,17 @@ module FailoverQuiet {
 
   lemma GetsStable(r: Run, a: nat, z: nat) returns (b: nat)
     requires IsQuiet(r, a, z) && Now(r, z) >= Now(r, a) + 2 * r.times.message + r.times.reopen
-    ensures IsStable(r, b, z) && Now(r, b) == Now(r, a) + 2 * r.times.message + r.times.reopen
+    ensures a <= b && IsStable(r, b, z) && Now(r, b) == Now(r, a) + 2 * r.times.message + r.times.reopen
   {
     Settings(r);
     b := When(r, Now(r, a) + 2 * r.times.message + r.times.reopen);
     forall k: nat | b <= k <= z ensures IsSettled(r, k) {
       reveal IsSettled();
       forall i: nat, j: nat | IsPair(r, i, j)
-        ensures IsWired(r, k, i, j) && (IsFollower(ServerAt(r, k, i), j) ==> ServerAt(r, k, j).role.Leads?)
+        ensures IsWired(r, k, i, j) && (IsFollower(ServerAt(r, k, i), j) ==> !HasResignation(ChannelAt(r, k, j, i)))
       {
-        GetsWired(r, a, z, k, i, j); LinkHolds(r, k, j, i); Shaped(r, k, j); KnowsLeaders(r, a, z, k, j, i, 0);
+        GetsWired(r, a, z, k, i, j);
+        if IsFollower(ServerAt(r, k, i), j) { NobodyResigns(r, a, z, k, i, j); }
       }
     }
   }
@@ -114,11 +136,12 @@ module FailoverQuiet {
   lemma Wired(r: Run, a: nat, z: nat, k: nat, i: nat, j: nat)
     requires IsStable(r, a, z) && a <= k <= z && IsPair(r, i, j)
     ensures IsWired(r, k, i, j) && IsWired(r, k, j, i) && Now(r, k) >= Now(r, a)
-    ensures IsFollower(ServerAt(r, k, i), j) ==> ServerAt(r, k, j).role.Leads?
+    ensures IsFollower(ServerAt(r, k, i), j) ==> ServerAt(r, k, j).role.Leads? && !HasResignation(ChannelAt(r, k, j, i))
   {
     assert IsSettled(r, k) && IsPair(r, j, i);
     reveal IsSettled();
     Later(r, a, k);
+    if IsFollower(ServerAt(r, k, i), j) && !ServerAt(r, k, j).role.Leads? { Resigned(r, k, i, j); }
   }
 
   lemma WiredDuring(r: Run, a: nat, z: nat, i: nat, j: nat)
@@ -131,91 +154,109 @@ module FailoverQuiet {
     { Wired(r, a, z, k, i, j); }
   }
 
-  // A server that some healthy server has a link to is healthy, once the other links have closed.
-  lemma IsKnown(r: Run, k: nat, i: nat, p: nat)
-    requires IsRun(r) && i in r.healthy && Now(r, k) >= r.times.sync
-    ensures HasLink(ServerAt(r, k, i), p) ==> IsPair(r, i, p)
-    ensures !HasLink(ServerAt(r, k, i), p) ==>
-              PeerOf(ServerAt(r, k, i), p).ballot.standing.Unknown? && PeerOf(ServerAt(r, k, i), p).stage == 0
+  // What a lemma needs to know of a server in a stable stretch.
+  lemma Stable(r: Run, a: nat, z: nat, k: nat, i: nat)
+    requires IsStable(r, a, z) && a <= k <= z && i in r.healthy
+    ensures var s, l := ServerAt(r, k, i), ServerAt(r, k, i).vote.candidate;
+            && IsShaped(r, s, i) && IsDone(s) && IsFit(r, s) && i < r.servers && Now(r, k) >= Now(r, a)
+            && (s.role.Leads? ==> l == i && i in r.voters)
+            && (s.role.Follows? ==> IsPair(r, i, l) && ServerAt(r, k, l).role.Leads?)
   {
-    Shaped(r, k, i); OfEntry(ServerAt(r, k, i), p);
-    if p !in r.healthy { Outside(r, k, i, p); }
+    var s := ServerAt(r, k, i);
+    Settings(r); Later(r, a, k); Shaped(r, k, i); OfRole(s);
+    if s.role.Follows? { IsKnown(r, k, i, s.vote.candidate); Wired(r, a, z, k, i, s.vote.candidate); }
   }
 
-  lemma BreaksNothing(r: Run, a: nat, z: nat, k: nat, i: nat, p: nat)
-    requires IsStable(r, a, z) && a <= k < z && i in r.healthy && Acts(r, k, i) && HasLink(ServerAt(r, k, i), p)
-    ensures !Breaks(StepAt(r, k), p) && IsPair(r, i, p) && p < r.voters
+  // And of its step.
+  lemma StableStep(r: Run, a: nat, z: nat, k: nat, i: nat)
+    requires IsStable(r, a, z) && a <= k <= z
+    ensures var e, input := StepAt(r, k), StepAt(r, k).input;
+            if !Acts(r, k, i) then ServerAt(r, k + 1, i) == ServerAt(r, k, i) else
+            && e.before == ServerAt(r, k, i) && e.after == ServerAt(r, k + 1, i) && DoesItsDuties(e)
+            && |e.after.peers| == r.servers && i in r.healthy && !e.before.spent
+            && !input.Started? && !input.Overdue? && !input.Disconnected?
+            && (input.Told? || input.Received? ==>
+                  var c := ChannelAt(r, k, input.peer, i);
+                  && IsPair(r, input.peer, i) && c.Open?
+                  && if input.Told? then c.notes != [] && c.notes[0].it == input.ballot
+                     else Due(input.message, r.events(k).due) in c.mail || IsSignOfLife(input.message))
   {
-    Later(r, a, k); IsKnown(r, k, i, p); Wired(r, a, z, k + 1, i, p); HostStep(r, k, i); Shaped(r, k, p);
-    OfLink(StepAt(r, k), p);
+    var input := StepAt(r, k).input;
+    HostStep(r, k, i); Later(r, a, k);
+    if Acts(r, k, i) && (input.Told? || input.Received? || input.Disconnected?) {
+      IsKnown(r, k, i, input.peer); Wired(r, a, z, k, i, input.peer);
+    }
   }
 
   // How far a leader or follower has got.
   function Rank(s: Server): nat { 2 * s.stage + (if s.awaited == 0 then 1 else 0) }
 
   predicate GoesOn(s: Server, t: Server) {
-    if s.role.Elects? then !t.role.Leads?
-    else t.role == s.role && t.round == s.round && t.vote == s.vote && Rank(s) <= Rank(t)
+    && (!s.role.Elects? ==> t.role == s.role && t.vote == s.vote && Rank(s) <= Rank(t))
+    && (!t.role.Leads? && t.stage < 3 ==> t.own == s.own)
+    && (s.copies ==> t.copies && t.recent == s.recent)
   }
 
-  // Needs KeepsItsRole.
+  // Needs KeepsItsRole and KeepsItsHistory.
   lemma {:induction false} RoleStays(r: Run, a: nat, z: nat, m: nat, b: nat, i: nat)
     requires IsStable(r, a, z) && a <= m <= b <= z && i in r.healthy
     ensures GoesOn(ServerAt(r, m, i), ServerAt(r, b, i))
   {
-    LeadersStay(r, a, z, m, i); LeadersStay(r, a, z, b, i);
-    if m == b || ServerAt(r, m, i).role.Elects? { return; }
+    if m == b { return; }
     var k: nat := b - 1;
-    RoleStays(r, a, z, m, k, i); HostStep(r, k, i); Later(r, a, k);
+    RoleStays(r, a, z, m, k, i); StableStep(r, a, z, k, i);
     if Acts(r, k, i) {
-      var e := StepAt(r, k);
-      OfTerm(e); OfDisk(e);
-      if e.before.role.Follows? {
-        Shaped(r, k, i); OfRole(e.before); BreaksNothing(r, a, z, k, i, e.before.vote.candidate);
-        OfLink(e, e.before.vote.candidate);
-      }
+      var e, l := StepAt(r, k), ServerAt(r, k, i).vote.candidate;
+      Stable(r, a, z, k, i); LeadersStay(r, a, z, k, b, i); OfTerm(e); OfDisk(e); KeepsCopying(e);
+      if e.before.role.Follows? { Wired(r, a, z, b, i, l); OfLink(e, l); }
     }
   }
 
-  lemma StillElects(r: Run, a: nat, z: nat, b: nat, i: nat)
-    requires IsStable(r, a, z) && a <= b <= z && i in r.healthy && ServerAt(r, b, i).role.Elects?
-    ensures ElectsDuring(r, a, b, i)
-  {
-    forall k: nat | a <= k <= b ensures ServerAt(r, k, i).role.Elects? { RoleStays(r, a, z, k, b, i); }
+  // In state k, server i has no leader or has only just won.
+  predicate Chooses(r: Run, k: nat, i: nat) {
+    k > 0 && ServerAt(r, k - 1, i).role.Elects? && !ServerAt(r, k, i).role.Follows?
   }
 
-  function Informing(r: Run): nat { r.times.resend + 4 * r.times.message }
-
-  // A server that still looks for a leader has been told by each peer.
-  lemma WasTold(r: Run, a: nat, z: nat, b: nat, i: nat, p: nat) returns (k: nat)
-    requires IsStable(r, a, z) && b <= z && IsPair(r, i, p) && ServerAt(r, b, i).role.Elects?
-    requires Now(r, b) >= Now(r, a) + Informing(r)
-    ensures a <= k < b && IsTold(r, k, i, p) && Now(r, k) >= Now(r, a) + r.times.message && ElectsDuring(r, a, b, i)
+  lemma LedBefore(r: Run, a: nat, z: nat, k: nat, f: nat)
+    requires IsStable(r, a, z) && a < k <= z && f in r.healthy && ServerAt(r, k, f).role.Follows?
+    ensures ServerAt(r, k - 1, ServerAt(r, k, f).vote.candidate).role.Leads?
   {
-    Settings(r);
-    var from := When(r, Now(r, a) + r.times.message);
-    StillElects(r, a, z, b, i); WiredDuring(r, a, z, i, p);
-    k := Hears(r, a, from, b, i, p);
+    Stable(r, a, z, k, f); Stable(r, a, z, k - 1, f);
+    StableStep(r, a, z, k - 1, f); StableStep(r, a, z, k - 1, ServerAt(r, k, f).vote.candidate);
   }
 
-  // So it knows a recent ballot of each.
-  // Needs RemembersBallots.
-  lemma Knows(r: Run, a: nat, z: nat, b: nat, i: nat, p: nat) returns (k: nat)
-    requires IsStable(r, a, z) && b <= z && IsPair(r, i, p) && ServerAt(r, b, i).role.Elects?
-    requires Now(r, b) >= Now(r, a) + Informing(r)
-    ensures a < k <= b && Now(r, k) > Now(r, b) - r.times.message && IsFit(ServerAt(r, k, p))
-    ensures Held(r, k, b, p, i, PeerOf(ServerAt(r, b, i), p).ballot)
+  // A notification x from p to i shows a recent state k of p. With `at` 0, it is the one that i has kept.
+  lemma Knows(r: Run, a: nat, z: nat, b: nat, i: nat, p: nat, at: nat) returns (k: nat, x: Ballot)
+    requires IsStable(r, a, z) && b <= z && IsPair(r, i, p) && Now(r, b) >= Now(r, a) + r.times.message
+    requires at == 0 || (IsOpen(r, b, p, i) && at <= |ChannelAt(r, b, p, i).notes|)
+    ensures a < k <= b && Now(r, k) > Now(r, b) - r.times.message && IsWired(r, b, i, p)
+    ensures x == Item(ChannelAt(r, b, p, i), at) && (at == 0 ==> x == PeerOf(ServerAt(r, b, i), p).ballot)
+    ensures var s := ServerAt(r, k, p);
+            if IsFollower(s, i) then HasNoLeader(x) && ServerAt(r, b - 1, i).role.Leads?
+            else if x.standing.Looking? then x.vote == s.vote && Chooses(r, k, p) && p in r.voters
+            else x == BallotOf(s) && (x.standing.Joining? ==> p !in r.voters)
   {
-    var told := WasTold(r, a, z, b, i, p);
-    for m: nat := told to b
-      invariant m > told ==> IsOpen(r, m, p, i) && PeerOf(ServerAt(r, m, i), p).ballot == ChannelAt(r, m, p, i).heard
-    {
-      Wired(r, a, z, m, i, p); Wired(r, a, z, m + 1, i, p); HostStep(r, m, i); LinkStep(r, m, p, i);
-      if Acts(r, m, i) { OfBallots(StepAt(r, m), p); }
-    }
     Settings(r);
-    k := Recent(r, b, p, i, 0);
+    if b < a { Later(r, b, a); }
+    Wired(r, a, z, b, i, p);
+    k := Recent(r, b, p, i, at);
+    x := Item(ChannelAt(r, b, p, i), at);
+    assert at == 0 ==> x == PeerOf(ServerAt(r, b, i), p).ballot by { LinkHolds(r, b, p, i); Shaped(r, b, p); }
     if k <= a { Later(r, k, a); }
     Wired(r, a, z, k, p, i);
+    if k < b && Acts(r, k, p) && IsPassing(StepAt(r, k), x) { StableStep(r, a, z, k, p); Clock(r, k); k := k + 1; }
+    Stable(r, a, z, k, p); RoleStays(r, a, z, k - 1, k, p);
+    if IsFollower(ServerAt(r, k, p), i) { LedBefore(r, a, z, k, p); LeadersStay(r, a, z, k - 1, b - 1, i); }
+  }
+
+  lemma ReachesAQuorum(r: Run, k: nat, i: nat, g: Group)
+    requires IsRun(r) && i in r.healthy && i in r.voters && Now(r, k) >= r.closing
+    requires IsQuorum(ServerAt(r, k, i), g) && (g.Linked? || g.Backers?)
+    ensures IsHub(r, i)
+  {
+    Settings(r); Shaped(r, k, i);
+    var quorum := QuorumOf(ServerAt(r, k, i), g);
+    forall p | p in quorum ensures p in Reached(r, i) { IsKnown(r, k, i, p); }
+    Fewer(quorum, Reached(r, i));
   }
 }

@@ -1,4 +1,4 @@
-// Once all healthy servers serve under one leader, they do so for ever, and commit each proposal.
+// Once all its neighbours serve under a leader, they do so for ever, and commit each proposal.
 include "Failover.Joining.dfy"
 
 module FailoverServing {
@@ -14,10 +14,11 @@ module FailoverServing {
   lemma IsServing(r: Run, k: nat, f: nat, l: nat)
     requires IsRun(r) && AllServe(r, k, l) && IsPair(r, f, l)
     ensures IsServedBy(r, k, f, l) && IsWired(r, k, f, l) && IsWired(r, k, l, f)
-    ensures KnownStage(r, k, f, l) == 6 && PeerOf(ServerAt(r, k, l), f).counts
+    ensures KnownStage(r, k, f, l) == 6 && (f in r.voters ==> PeerOf(ServerAt(r, k, l), f).counts)
   {
     assert IsServedBy(r, k, f, l);
-    LinkHolds(r, k, l, f); JoiningHolds(r, k, f, l); Shaped(r, k, f); Shaped(r, k, l); Counts(r, k, f, l);
+    LinkHolds(r, k, l, f); JoiningHolds(r, k, f, l); Shaped(r, k, f); Shaped(r, k, l);
+    if f in r.voters { Counts(r, k, f, l); }
     OfRole(ServerAt(r, k, f)); OfEntry(ServerAt(r, k, l), f);
   }
 
@@ -25,7 +26,7 @@ module FailoverServing {
     requires IsRun(r) && AllServe(r, k, l)
     ensures IsEstablished(ServerAt(r, k + 1, l)) && ServerAt(r, k + 1, l).awaited == 0
   {
-    Settings(r); HostStep(r, k, l);
+    Settings(r); HostStep(r, k, l); Shaped(r, k, l); OfRole(ServerAt(r, k, l));
     if !Acts(r, k, l) { return; }
     var e := StepAt(r, k);
     if e.input.Told? || e.input.Received? || e.input.Disconnected? {
@@ -33,11 +34,11 @@ module FailoverServing {
     }
     if e.input.Told? || e.input == Fired(QuorumCheck) {
       var known, group := WithNews(e.before, e.input), if e.input.Told? then Backers else Alive;
-      forall p | p in r.healthy ensures IsIn(known, group, p) {
+      forall p | p in Reached(r, l) ensures IsIn(known, group, p) {
         if p != l { IsServing(r, k, p, l); }
         if p != l && !e.input.Told? { LeaderHearsFollower(r, k, p, l); }
       }
-      Includes(known, group, r.healthy);
+      Includes(known, group, Reached(r, l));
     }
     OfTerm(e); OfDisk(e);
   }
@@ -52,7 +53,7 @@ module FailoverServing {
       assert c.notes != [] ==> c.notes[0] in c.notes;
       FollowerHearsLeader(r, k, f, l); OfTerm(e); OfLink(e, l);
     } else if Acts(r, k, l) {
-      LeaderKeepsServing(r, k, l); OfLink(e, f); OfBallots(e, f);
+      LeaderKeepsServing(r, k, l); Shaped(r, k, l); OfTerm(e); OfLink(e, f); OfBallots(e, f);
     }
   }
 
@@ -68,11 +69,11 @@ module FailoverServing {
 
   // What a lemma about step k needs to know of server i.
   lemma ServingStep(r: Run, a: nat, k: nat, i: nat, l: nat)
-    requires IsRun(r) && AllServe(r, a, l) && a <= k && i in r.healthy
+    requires IsRun(r) && AllServe(r, a, l) && a <= k && (i == l || IsPair(r, i, l))
     ensures var s, t := ServerAt(r, k, i), ServerAt(r, k + 1, i);
             && (if Acts(r, k, i) then StepAt(r, k).before == s && StepAt(r, k).after == t && DoesItsDuties(StepAt(r, k))
                 else s == t)
-            && s.self == i && |t.peers| == r.voters && i < r.voters && l < r.voters && s.hasVote && Now(r, k) >= 0
+            && s.self == i && |t.peers| == r.servers && i < r.servers && l < r.servers && IsFit(r, s) && Now(r, k) >= 0
             && if i == l then IsEstablished(s) && IsEstablished(t) && s.awaited == 0
                else && StageUnder(s, l) == 6 == StageUnder(t, l)
                     && HasLink(ServerAt(r, k + 1, i), l) && HasLink(ServerAt(r, k + 1, l), i)
@@ -123,7 +124,7 @@ module FailoverServing {
 
   // Needs Proposes, LogsProposals, Acknowledges and CountsAcks.
   lemma IsAcknowledged(r: Run, a: nat, b: nat, i: nat, l: nat)
-    requires IsRun(r) && AllServe(r, a, l) && Takes(r, a, l, Proposed) && i in r.healthy
+    requires IsRun(r) && AllServe(r, a, l) && Takes(r, a, l, Proposed) && i in Reached(r, l)
     requires Now(r, b) >= Now(r, a) + 2 * r.times.message + r.times.write
     ensures Position(r, b, i, l) >= StepAt(r, a).after.last > StepAt(r, a).after.committed
   {
@@ -154,7 +155,7 @@ module FailoverServing {
 
   // Needs AppliesCommits.
   lemma StaysCommitted(r: Run, a: nat, k: nat, b: nat, i: nat, l: nat)
-    requires IsRun(r) && AllServe(r, a, l) && a <= k <= b && i in r.healthy
+    requires IsRun(r) && AllServe(r, a, l) && a <= k <= b && (i == l || IsPair(r, i, l))
     ensures ServerAt(r, k, i).committed <= ServerAt(r, b, i).committed
   {
     for m: nat := k to b invariant ServerAt(r, k, i).committed <= ServerAt(r, m, i).committed {
@@ -177,10 +178,10 @@ module FailoverServing {
     IsAcknowledged(r, a, b, l, l); ServingStep(r, a, a, l, l);
     if s.committed < zxid {
       ServingStep(r, a, b, l, l); Shaped(r, b, l);
-      forall p | p in r.healthy ensures IsIn(s, Uncommitted, p) {
+      forall p | p in Reached(r, l) ensures IsIn(s, Uncommitted, p) {
         IsAcknowledged(r, a, b, p, l); ServingStep(r, a, b, p, l);
       }
-      Includes(s, Uncommitted, r.healthy); OfRole(s);
+      Includes(s, Uncommitted, Reached(r, l)); OfRole(s);
     }
     k := a + 1;
     while ServerAt(r, k + 1, l).committed < zxid
@@ -193,7 +194,7 @@ module FailoverServing {
 
   // Needs AnnouncesCommits.
   lemma AllCommit(r: Run, a: nat, b: nat, i: nat, l: nat)
-    requires IsRun(r) && AllServe(r, a, l) && Takes(r, a, l, Proposed) && i in r.healthy
+    requires IsRun(r) && AllServe(r, a, l) && Takes(r, a, l, Proposed) && (i == l || IsPair(r, i, l))
     requires Now(r, b) >= Now(r, a) + 3 * r.times.message + r.times.write
     ensures ServerAt(r, b, i).committed >= StepAt(r, a).after.last
   {

@@ -8,78 +8,8 @@ module FailoverSilence {
   import opened FailoverInvariant
   import opened FailoverTime
 
-  predicate Tells(r: Run, k: nat, i: nat, j: nat) { Acts(r, k, i) && OutputTo(StepAt(r, k), j).told != [] }
-
   predicate IsTold(r: Run, k: nat, i: nat, p: nat) {
     Acts(r, k, i) && StepAt(r, k).input.Told? && StepAt(r, k).input.peer == p
-  }
-
-  lemma ToldArrives(r: Run, a: nat, b: nat, i: nat, j: nat) returns (k: nat)
-    requires IsRun(r) && IsPair(r, i, j) && a < b && IsOpenDuring(r, a, b, i, j) && Tells(r, a, i, j)
-    requires HasLink(ServerAt(r, a + 1, i), j) && Now(r, b) >= Now(r, a) + r.times.message && Now(r, a) >= 0
-    ensures a < k < b && IsTold(r, k, j, i)
-    ensures ServerAt(r, a + 1, i).role.Elects? ==> HasNoLeader(StepAt(r, k).input.ballot)
-  {
-    HostStep(r, a, i); LinkStep(r, a, i, j); LinkHolds(r, a + 1, i, j);
-    k := NoteArrives(r, a + 1, b, i, j);
-  }
-
-  // Needs RepeatsItsVote.
-  lemma Repeats(r: Run, a: nat, b: nat, i: nat, j: nat) returns (k: nat)
-    requires IsRun(r) && IsPair(r, i, j) && a <= b && ElectsDuring(r, a, b, i) && HasLinkDuring(r, a, b, i, j)
-    requires Now(r, b) >= Now(r, a) + r.times.resend + r.times.message && Now(r, a) >= 0
-    ensures a <= k < b && Tells(r, k, i, j) && Now(r, k) < Now(r, a) + r.times.resend + r.times.message
-  {
-    assert Resend in HostAt(r, a, i).alarms by { Sound(r, a, i); }
-    k := AlarmRings(r, a, b, i, Resend);
-    HostStep(r, k, i); Shaped(r, k, j); OfTimers(StepAt(r, k)); OfBallots(StepAt(r, k), j);
-  }
-
-  // Server i looks for a leader from `before` to `b`. From `a` on, each peer on an open link tells it something in
-  // time.
-  // Needs AnswersVoters.
-  lemma Hears(r: Run, before: nat, a: nat, b: nat, i: nat, p: nat) returns (k: nat)
-    requires IsRun(r) && IsPair(r, i, p) && before <= a <= b && ElectsDuring(r, before, b, i)
-    requires IsOpenDuring(r, a, b, i, p) && HasLinkDuring(r, a, b, i, p) && HasLinkDuring(r, a, b, p, i)
-    requires Now(r, before) >= r.times.write && Now(r, a) >= Now(r, before) + r.times.message
-    requires Now(r, b) >= Now(r, a) + r.times.resend + 3 * r.times.message
-    ensures a <= k < b && IsTold(r, k, i, p)
-  {
-    Settings(r);
-    var end := When(r, Now(r, a) + r.times.resend + 2 * r.times.message);
-    if m: nat :| a <= m < end && Tells(r, m, p, i) {
-      assert HasLink(ServerAt(r, m + 1, p), i);
-      Later(r, a, m);
-      k := ToldArrives(r, m, b, p, i);
-      return;
-    }
-    for m: nat := a to end
-      invariant forall l: nat | a <= l <= m :: ServerAt(r, l, p).role == ServerAt(r, a, p).role
-    {
-      assert !IsFollower(ServerAt(r, m + 1, p), i) by {
-        if IsFollower(ServerAt(r, m + 1, p), i) {
-          Later(r, a, m + 1);
-          var led := HasLed(r, m + 1, p, i);
-          if led < before { Later(r, led, before); }
-        }
-      }
-      assert !Tells(r, m, p, i) && HasLink(ServerAt(r, m + 1, p), i);
-      assert ServerAt(r, m + 1, p).role == ServerAt(r, m, p).role by {
-        HostStep(r, m, p); Later(r, a, m);
-        if Acts(r, m, p) { OfBallots(StepAt(r, m), i); }
-      }
-    }
-    if ServerAt(r, a, p).role.Elects? {
-      var m := Repeats(r, a, end, p, i);
-    } else {
-      var asks := Repeats(r, a, end, i, p);
-      assert HasLink(ServerAt(r, asks + 1, i), p) && ServerAt(r, asks + 1, i).role.Elects?;
-      Later(r, a, asks);
-      var m := ToldArrives(r, asks, end, i, p);
-      HostStep(r, m, p); Later(r, a, m); OfBallots(StepAt(r, m), i);
-      assert Tells(r, m, p, i);
-    }
-    assert false;
   }
 
   predicate VotesFor(s: Server, p: nat) { s.role.Elects? && s.vote.candidate == p }
@@ -111,11 +41,25 @@ module FailoverSilence {
     }
   }
 
+  // Needs RepeatsItsVote.
+  lemma Repeats(r: Run, a: nat, b: nat, i: nat, j: nat) returns (k: nat)
+    requires IsRun(r) && IsPair(r, i, j) && a <= b && IsOpenDuring(r, a, b, i, j)
+    requires Now(r, b) >= Now(r, a) + r.times.resend + r.times.message && Now(r, a) >= 0
+    ensures a <= k <= b
+    ensures ServerAt(r, k, i).role.Elects? && HasLink(ServerAt(r, k, i), j) ==> ChannelAt(r, k, i, j).notes != []
+  {
+    if !ServerAt(r, a, i).role.Elects? { return a; }
+    assert Resend in HostAt(r, a, i).alarms by { Sound(r, a, i); }
+    k := AlarmRings(r, a, b, i, Resend);
+    HostStep(r, k, i); LinkStep(r, k, i, j); Shaped(r, k, j); OfTimers(StepAt(r, k)); OfBallots(StepAt(r, k), j);
+    k := k + 1;
+  }
+
   // No server closes an open link to its candidate.
-  // Needs ClosesForAReason and VotesForReachable.
+  // Needs ClosesForAReason.
   lemma KeepsCandidate(r: Run, b: nat, i: nat, p: nat)
     requires IsRun(r) && IsPair(r, i, p) && Acts(r, b, i) && ServerAt(r, b, i).role.Elects? && IsOpen(r, b, p, i)
-    requires Now(r, b) >= Attempt(r)
+    requires Now(r, b) >= r.closing
     ensures !OutputTo(StepAt(r, b), p).closes
   {
     if !OutputTo(StepAt(r, b), p).closes { return; }
@@ -125,20 +69,18 @@ module FailoverSilence {
       HostStep(r, b, i); OfLink(StepAt(r, b), p);
     }
     var a := When(r, Now(r, b) - r.times.resend - 3 * r.times.message);
-    var before := When(r, Now(r, a) - r.times.reopen - r.times.message);
-    WasSilent(r, before, b, i, p);
-    forall k: nat {:trigger ServerAt(r, k, i)} | before <= k <= b ensures HasLink(ServerAt(r, k, i), p) {
-      Shaped(r, k, i); OfElector(ServerAt(r, k, i));
-    }
-    WasOpen(r, before, b, i, p);
-    var linked := LinkOpens(r, before, a, p, i);
-    for m: nat := linked to b invariant HasLinkDuring(r, linked, m, p, i) {
-      assert HasLink(ServerAt(r, m + 1, p), i) by {
-        HostStep(r, m, p); LinkStep(r, m, i, p);
-        if Acts(r, m, p) { OfLink(StepAt(r, m), i); }
-      }
-    }
-    var k := Hears(r, before, a, b, i, p);
+    var first := When(r, Now(r, a) + r.times.message);
+    var last := When(r, Now(r, b) - r.times.message);
+    WasSilent(r, a, b, i, p);
+    forall k: nat {:trigger ServerAt(r, k, i)} | a <= k <= b
+      ensures HasLink(ServerAt(r, k, i), p) && PeerOf(ServerAt(r, k, i), p).ballot.standing.Looking?
+    { Shaped(r, k, i); OfChoice(ServerAt(r, k, i)); OfEntry(ServerAt(r, k, i), p); }
+    WasOpen(r, a, b, i, p);
+    var k := Repeats(r, first, last, p, i);
+    Later(r, k, last);
+    if ChannelAt(r, k, p, i).notes != [] { var m := NoteArrives(r, k, b, p, i); assert IsTold(r, m, i, p); }
+    assert IsFollower(ServerAt(r, k, p), i) by { LinkHolds(r, k, p, i); Shaped(r, k, p); Shaped(r, k, i); }
+    var led := HasLed(r, k, p, i);
   }
 
   // An established leader pings a follower in time.
@@ -163,7 +105,7 @@ module FailoverSilence {
   // Needs SetsTimeout.
   lemma FollowerHearsLeader(r: Run, b: nat, f: nat, l: nat)
     requires IsRun(r) && IsPair(r, f, l) && StageUnder(ServerAt(r, b, f), l) == 6 && IsOpen(r, b, l, f)
-    requires Now(r, b) >= r.times.sync
+    requires Now(r, b) >= r.closing
     ensures !Takes(r, b, f, Fired(LeaderSilent))
   {
     if !Takes(r, b, f, Fired(LeaderSilent)) { return; }
@@ -193,7 +135,7 @@ module FailoverSilence {
 
   // Needs NotesLife and AnswersPings.
   lemma LeaderHearsFollower(r: Run, b: nat, f: nat, l: nat)
-    requires IsRun(r) && IsPair(r, f, l) && IsOpen(r, b, f, l) && Now(r, b) >= r.times.sync
+    requires IsRun(r) && IsPair(r, f, l) && IsOpen(r, b, f, l) && Now(r, b) >= r.closing
     requires Takes(r, b, l, Fired(QuorumCheck))
     ensures !IsUnheard(ServerAt(r, b, l), f)
   {

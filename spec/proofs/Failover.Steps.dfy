@@ -7,8 +7,6 @@ module FailoverSteps {
 
   predicate Acts(r: Run, k: nat, i: nat) { IsBy(r.events(k), i) }
 
-  predicate IsPair(r: Run, i: nat, j: nat) { i in r.healthy && j in r.healthy && i != j }
-
   predicate HasLink(s: Server, p: nat) { PeerOf(s, p).linked }
 
   predicate IsOpen(r: Run, k: nat, i: nat, p: nat) { ChannelAt(r, k, i, p).Open? }
@@ -25,16 +23,9 @@ module FailoverSteps {
 
   lemma Settings(r: Run)
     requires IsRun(r)
-    ensures (forall i | i in r.healthy :: i < r.voters) && 2 * |r.healthy| > r.voters && r.closing == r.times.sync
-    ensures HasRoomySettings(r) && 4 * Attempt(r) <= r.times.sync
-  {
-    reveal IsPossible(), IsFavourable();
-    assert |r.healthy| > 0;
-    var i :| i in r.healthy;
-    ProductGrows(4, 3 * r.voters + 1, Attempt(r));
-    assert Product(2, Attempt(r)) == Product(1, Attempt(r)) + Attempt(r) == 2 * Attempt(r);
-    assert Product(4, Attempt(r)) == Product(3, Attempt(r)) + Attempt(r) == 4 * Attempt(r);
-  }
+    ensures (forall i | i in r.healthy :: i < r.servers) && r.closing >= r.times.sync
+    ensures AreRoomy(r.times, r.patience, |r.voters|, r.servers) && Attempt(r.times) <= r.times.init
+  { reveal IsPossible(), IsFavourable(); }
 
   lemma Clock(r: Run, k: nat)
     ensures Now(r, k + 1) == Now(r, k) + (if r.events(k).Tick? then 1 else 0)
@@ -87,7 +78,7 @@ module FailoverSteps {
 
   // ---- The duties of a step, by topic
 
-  lemma OfVote(e: Step) requires DoesItsDuties(e) ensures JudgeVote(e).Allowed? { Split(e, 0); }
+  lemma OfWin(e: Step) requires DoesItsDuties(e) && Wins(e) ensures JudgeChoice(e.after).Allowed? { Split(e, 0); }
 
   lemma OfWait(e: Step) requires DoesItsDuties(e) ensures JudgeWait(e).Allowed? { Split(e, 0); }
 
@@ -117,6 +108,11 @@ module FailoverSteps {
     ensures JudgeEpochs(e, p).Allowed?
   { Split(e, p); }
 
+  lemma OfCatchUp(e: Step, p: nat)
+    requires DoesItsDuties(e) && p < |e.after.peers|
+    ensures JudgeCatchUp(e, p).Allowed?
+  { Split(e, p); }
+
   lemma OfHeartbeats(e: Step, p: nat)
     requires DoesItsDuties(e) && p < |e.after.peers|
     ensures JudgeHeartbeats(e, p).Allowed?
@@ -134,7 +130,8 @@ module FailoverSteps {
 
   // The server has left nothing undone.
   opaque ghost predicate IsDone(s: Server) {
-    JudgeElector(s).Allowed? && JudgeRole(s).Allowed? && forall p: nat | p < |s.peers| :: JudgeEntry(s, p).Allowed?
+    && (s.role.Elects? ==> JudgeChoice(s).Allowed?) && JudgeElector(s).Allowed? && JudgeRole(s).Allowed?
+    && forall p: nat | p < |s.peers| :: JudgeEntry(s, p).Allowed?
   }
 
   lemma EndsDone(e: Step)
@@ -146,6 +143,8 @@ module FailoverSteps {
     forall p: nat | p < |e.after.peers| ensures JudgeEntry(e.after, p).Allowed? { Split(e, p); }
   }
 
+  lemma OfChoice(s: Server) requires IsDone(s) && s.role.Elects? ensures JudgeChoice(s).Allowed? { reveal IsDone(); }
+
   lemma OfElector(s: Server) requires IsDone(s) ensures JudgeElector(s).Allowed? { reveal IsDone(); }
 
   lemma OfRole(s: Server) requires IsDone(s) ensures JudgeRole(s).Allowed? { reveal IsDone(); }
@@ -155,41 +154,37 @@ module FailoverSteps {
   // ---- Quorums
 
   function Members(s: Server, g: Group, n: nat): (members: set<nat>)
-    ensures |members| == Count(s, g, n) && forall p: nat :: p in members <==> p < n && IsIn(s, g, p)
+    ensures |members| == Count(s, g, n) && forall p: nat :: p in members <==> p < n && p in s.voters && IsIn(s, g, p)
   {
-    if n == 0 then {} else Members(s, g, n - 1) + (if IsIn(s, g, n - 1) then {n - 1} else {})
+    if n == 0 then {} else Members(s, g, n - 1) + (if IsIn(s, g, n - 1) && n - 1 in s.voters then {n - 1} else {})
   }
 
   lemma Includes(s: Server, g: Group, quorum: set<nat>)
-    requires 2 * |quorum| > |s.peers| && forall p | p in quorum :: p < |s.peers| && IsIn(s, g, p)
+    requires quorum <= s.voters && 2 * |quorum| > |s.voters| && forall p | p in quorum :: p < |s.peers| && IsIn(s, g, p)
     ensures IsQuorum(s, g)
   {
     reveal IsQuorum();
-    var members := Members(s, g, |s.peers|);
-    assert members == quorum + (members - quorum) && quorum !! members - quorum;
+    Fewer(quorum, Members(s, g, |s.peers|));
   }
 
   lemma QuorumOf(s: Server, g: Group) returns (quorum: set<nat>)
     requires IsQuorum(s, g)
-    ensures 2 * |quorum| > |s.peers| && forall p | p in quorum :: p < |s.peers| && IsIn(s, g, p)
+    ensures quorum <= s.voters && 2 * |quorum| > |s.voters| && forall p | p in quorum :: p < |s.peers| && IsIn(s, g, p)
   {
     reveal IsQuorum();
     quorum := Members(s, g, |s.peers|);
   }
 
-  lemma AtMost(servers: set<nat>, n: nat)
-    requires forall p | p in servers :: p < n
-    ensures |servers| <= n
-    decreases n
-  {
-    if n > 0 { AtMost(servers - {n - 1}, n - 1); } else if servers != {} { var p :| p in servers; }
-  }
+  lemma Fewer(a: set<nat>, b: set<nat>)
+    requires a <= b
+    ensures |a| <= |b|
+  { assert b == a + (b - a) && a !! b - a; }
 
-  lemma Meet(a: set<nat>, b: set<nat>, n: nat) returns (p: nat)
-    requires 2 * |a| > n && 2 * |b| > n && forall p | p in a + b :: p < n
+  lemma Meet(r: Run, a: set<nat>, b: set<nat>) returns (p: nat)
+    requires IsMajority(r, a) && IsMajority(r, b)
     ensures p in a && p in b
   {
-    AtMost(a + b, n);
+    Fewer(a + b, r.voters);
     assert |a * b| > 0;
     p :| p in a * b;
   }

@@ -1,21 +1,12 @@
 // The ensemble about which Failover.Theorems.dfy speaks. Its definitions are all that those theorems assume.
 //
-// Some servers are *healthy*. Each of their steps does the duties of Failover.dfy. Before time 0 they can crash, lose
-// their disks and links, and be as slow as they like. From then on they meet the times below. The other servers can
-// send them anything, until their links are closed for good.
+// Some servers are *healthy*, and some links between them *work*. Each step of a healthy server does the duties of
+// Failover.dfy. Before time 0 it can crash, lose its disk and links, have any voters, and be as slow as it likes. From
+// then on it meets the times below. The other links can deliver anything, until they are closed for good.
 include "Failover.dfy"
 
 module FailoverSystem {
   import opened Failover
-
-  // In any unit of time, such as microseconds.
-  datatype Times = Times(
-    message: nat,      // A message arrives in less than this. So does the news of a closed link, and a due alarm.
-    write: nat,        // A write reaches the disk in less than this.
-    reopen: nat,       // A server has its link to a healthy server back in less than this.
-    resend: nat, settle: nat, heartbeat: nat,
-    init: nat,         // initLimit
-    sync: nat)         // syncLimit
 
   datatype Event =
     | Tick
@@ -23,25 +14,22 @@ module FailoverSystem {
     // A received message is the one that is due at `due`. If it `repeats`, it will arrive once more.
     | Act(step: Step, due: int, repeats: bool)
 
-  // The links to the servers that aren't healthy can work until `closing`.
+  // The links that don't work are closed from `closing` on. The servers that aren't `voters` are observers.
   datatype Run = Run(
-    voters: nat, healthy: set<nat>, patience: nat, times: Times, start: int, closing: int, events: nat -> Event)
+    servers: nat, voters: set<nat>, healthy: set<nat>, links: set<(nat, nat)>,
+    patience: nat, times: Times, start: int, closing: int, events: nat -> Event)
 
-  function Product(n: nat, x: nat): nat { if n == 0 then 0 else Product(n - 1, x) + x }
-
-  // The time for one undisturbed election, with the synchronization after it.
-  function Attempt(r: Run): nat {
-    r.times.reopen + r.times.resend + r.times.settle + 15 * r.times.message + 7 * r.times.write
+  // The link between two servers works.
+  predicate IsPair(r: Run, i: nat, j: nat) {
+    i in r.healthy && j in r.healthy && i != j && ((i, j) in r.links || (j, i) in r.links)
   }
 
-  predicate HasRoomySettings(r: Run) {
-    var t := r.times;
-    && t.message > 0 && t.write > 0 && t.reopen > 0
-    && t.reopen < t.settle && 4 * t.message < t.settle
-    && t.heartbeat + 3 * t.message < t.sync
-    && t.sync <= Product(r.patience, t.resend)
-    && Product(3 * r.voters + 1, Attempt(r)) <= t.sync <= t.init
-  }
+  predicate IsMajority(r: Run, servers: set<nat>) { servers <= r.voters && 2 * |servers| > |r.voters| }
+
+  function Reached(r: Run, i: nat): set<nat> { set p | p in r.voters && (p == i || IsPair(r, p, i)) }
+
+  // A *hub* is a voter with working links to a quorum.
+  predicate IsHub(r: Run, i: nat) { i in r.healthy && i in r.voters && IsMajority(r, Reached(r, i)) }
 
   function LengthOf(r: Run, alarm: Alarm): nat {
     match alarm
@@ -49,7 +37,7 @@ module FailoverSystem {
     case Settles => r.times.settle
     case Heartbeat => r.times.heartbeat
     case Discovery | Synchronization => r.times.init
-    case QuorumCheck | LeaderSilent | Backoff => r.times.sync
+    case QuorumCheck | LeaderSilent => r.times.sync
   }
 
   // A deadline of something that begins now. Nothing is due before time 0.
@@ -83,9 +71,8 @@ module FailoverSystem {
   // A server that has never run.
   function Blank(r: Run, i: nat): Server {
     var own := Vote(0, 0, i);
-    Server(i, true, r.patience, seq(r.voters, _ => Peer(false, NoBallot, 0, false, false, 0)),
-           Elects, 0, 0, own, own, 0,
-           false, false, false, false, 0, 0, 0, false, false, 0, 0)
+    Server(i, r.voters, false, i !in r.voters, r.patience, seq(r.servers, _ => Stranger), Elects, 0, own, own, 0,
+           false, false, false, false, 0, 0, 0, own, false, false, 0, 0)
   }
 
   opaque function HostAt(r: Run, k: nat, i: nat): Host {
@@ -97,20 +84,22 @@ module FailoverSystem {
   function ServerAt(r: Run, k: nat, i: nat): Server { HostAt(r, k, i).server }
 
   // One direction of a link. Notifications keep their order, and `heard` is the last that has arrived. Other messages
-  // may overtake. A closed link can deliver anything `until` both ends have noticed.
-  datatype Channel = Closed(until: int) | Open(heard: Ballot, notes: seq<Due<Ballot>>, mail: set<Due<Message>>)
+  // may overtake. A closed link can still deliver `until` both ends have noticed.
+  datatype Channel =
+    | Closed(until: int, mail: set<Due<Message>>)
+    | Open(heard: Ballot, notes: seq<Due<Ballot>>, mail: set<Due<Message>>)
 
   function NextChannel(r: Run, now: int, c: Channel, event: Event, from: nat, to: nat): Channel {
     var due := Soon(now, r.times.message);
     if event.Tick? then c
     else if !event.Act? then
       if !((event.a == from && event.b == to) || (event.a == to && event.b == from)) then c
-      else if event.Break? then Closed(due) else Open(NoBallot, [], {})
+      else if event.Break? then Closed(due, c.mail) else Open(NoBallot, [], {})
     else
       var e := event.step;
       if c.Closed? then c
       else if (IsBy(event, from) && OutputTo(e, to).closes) || (IsBy(event, to) && OutputTo(e, from).closes)
-      then Closed(due)
+      then Closed(due, c.mail)
       else if IsBy(event, from) && PeerOf(e.after, to).linked then
         Open(c.heard, c.notes + AllDue(OutputTo(e, to).told, due),
              c.mail + set m | m in OutputTo(e, to).sent :: Due(m, due))
@@ -121,20 +110,22 @@ module FailoverSystem {
 
   opaque function ChannelAt(r: Run, k: nat, from: nat, to: nat): Channel {
     if k > 0 then NextChannel(r, Now(r, k - 1), ChannelAt(r, k - 1, from, to), r.events(k - 1), from, to)
-    else Closed(if from in r.healthy && to in r.healthy then r.times.message else r.closing)
+    else Closed(if IsPair(r, from, to) then r.times.message else r.closing, {})
   }
 
   // ---- What can happen
 
   // What the mapping from a real server gives by its construction.
   ghost predicate IsShaped(r: Run, s: Server, i: nat) {
-    && s.self == i && s.own.candidate == i && |s.peers| == r.voters && s.bounded && s.patience == r.patience
-    && s.awaited <= s.writes && !PeerOf(s, i).linked && (s.refused ==> s.role.Leads?)
+    && s.self == i && s.own.candidate == i && !IsBlank(s.own) && |s.peers| == r.servers && s.patience == r.patience
+    && s.awaited <= s.writes && !PeerOf(s, i).linked && (s.copies ==> s.role.Leads?)
+    && (s.changing || s.observes == (i !in s.voters))
     && (match s.role
         case Elects => s.stage == 0 == s.awaited
         case Follows => 1 <= s.stage <= 6
         case Leads => s.stage <= 3)
-    && forall p: nat :: PeerOf(s, p).stage <= if s.role.Leads? then 6 else 0
+    && forall p: nat :: && PeerOf(s, p).stage <= (if s.role.Leads? then 6 else 0)
+                        && (PeerOf(s, p).refused ==> PeerOf(s, p).stage == 3)
   }
 
   opaque ghost predicate DoesItsDuties(e: Step) {
@@ -156,24 +147,25 @@ module FailoverSystem {
     case Proposed | Other => true
     case _ =>
       var c := ChannelAt(r, k, input.peer, i);
-      && input.peer < r.voters && input.peer != i && PeerOf(h.server, input.peer).linked == !input.Connected?
-      && if c.Closed? then now < c.until
-         else if input.Told? then c.notes != [] && c.notes[0].it == input.ballot
-         else if input.Received? then Due(input.message, event.due) in c.mail || IsSignOfLife(input.message)
-         else input.Connected?
+      && input.peer < r.servers && input.peer != i && PeerOf(h.server, input.peer).linked == !input.Connected?
+      && (c.Closed? ==> now < c.until)
+      && if c.Closed? && now < r.closing then true
+         else if input.Told? then c.Closed? || (c.notes != [] && c.notes[0].it == input.ballot)
+         else if !input.Received? then input.Connected? == c.Open?
+         else (Due(input.message, event.due) in c.mail && now < event.due) || IsSignOfLife(input.message)
   }
 
   ghost predicate MayHappen(r: Run, k: nat) {
     var now, event := Now(r, k), r.events(k);
     match event
     case Tick => true
-    case Break(a, b) => now < 0 && a in r.healthy && b in r.healthy && a != b
+    case Break(a, b) => now < 0 && IsPair(r, a, b)
     case Reopen(a, b) =>
-      && a in r.healthy && b in r.healthy && a != b && ChannelAt(r, k, a, b).Closed?
+      && IsPair(r, a, b) && ChannelAt(r, k, a, b).Closed?
       && !PeerOf(ServerAt(r, k, a), b).linked && !PeerOf(ServerAt(r, k, b), a).linked
     case Act(e, _, _) =>
       var i := e.after.self;
-      && i in r.healthy && IsShaped(r, e.before, i) && IsShaped(r, e.after, i) && |e.outputs| == r.voters
+      && i in r.healthy && IsShaped(r, e.before, i) && IsShaped(r, e.after, i) && |e.outputs| == r.servers
       && DoesItsDuties(e) && MayGet(r, k, i, event) && (now >= 0 ==> !e.before.spent)
       && if e.input.Started? then e.before.role.Elects? && e.before.peers == Blank(r, i).peers && e.before.writes == 0
                                   && !e.before.stalled
@@ -182,22 +174,22 @@ module FailoverSystem {
 
   ghost predicate IsPunctual(r: Run, k: nat, i: nat) {
     var now, h := Now(r, k), HostAt(r, k, i);
-    && (now >= 0 ==> h.server.hasVote)
+    && (now >= 0 ==> h.server.voters == r.voters && !h.server.changing && (i in r.voters ==> h.server.hasVote))
     && (forall alarm | alarm in h.alarms :: now < Soon(h.alarms[alarm], r.times.message))
     && (forall w | w in h.disk :: now < w.due)
   }
 
   ghost predicate IsLinkPunctual(r: Run, k: nat, i: nat, p: nat) {
     var now, h, c := Now(r, k), HostAt(r, k, i), ChannelAt(r, k, p, i);
-    && (if PeerOf(h.server, p).linked then c.Closed? ==> now < c.until else p in r.healthy ==> now < h.lacks(p))
+    && (if PeerOf(h.server, p).linked then c.Closed? ==> now < c.until else IsPair(r, i, p) ==> now < h.lacks(p))
     && (c.Open? ==> (forall n | n in c.notes :: now < n.due) && forall m | m in c.mail :: now < m.due)
   }
 
   ghost predicate Reaches(r: Run, time: int) { exists k: nat :: Now(r, k) >= time }
 
-  // Any servers can be the healthy ones here, and the others' links can stay open as long as they like.
+  // Any servers can be the healthy ones here, and the links that don't work can stay open as long as they like.
   opaque ghost predicate IsPossible(r: Run) {
-    && (forall i | i in r.healthy :: i < r.voters) && r.start < 0
+    && (forall i | i in r.healthy :: i < r.servers) && r.start < 0
     && (forall k: nat :: MayHappen(r, k))
     && (forall k: nat, i: nat | i in r.healthy :: IsPunctual(r, k, i))
     && (forall k: nat, i: nat, p: nat | i in r.healthy && p != i :: IsLinkPunctual(r, k, i, p))
@@ -205,7 +197,8 @@ module FailoverSystem {
   }
 
   opaque ghost predicate IsFavourable(r: Run) {
-    2 * |r.healthy| > r.voters && r.closing == r.times.sync && HasRoomySettings(r)
+    && (exists i: nat :: IsHub(r, i))
+    && r.closing >= r.times.sync && AreRoomy(r.times, r.patience, |r.voters|, r.servers)
   }
 
   ghost predicate IsRun(r: Run) { IsPossible(r) && IsFavourable(r) }

@@ -1,8 +1,7 @@
 // The theorems of progress for ZAB, about the runs of Failover.System.dfy.
 //
-// A server can upset the others only three times before an attempt succeeds: its timeout as a follower can pass, it can
-// win without having backed off, and it can step down. After that its timers are fresh, and its next win is patient.
-include "Failover.Election.dfy"
+// Each server has two upsets to spend while its old timers run: its timeout as a follower, and the end of a term that
+// it didn't win patiently. At least every second upset is one of those.
 include "Failover.Backoff.dfy"
 include "Failover.Serving.dfy"
 
@@ -12,131 +11,182 @@ module FailoverTheorems {
   import opened FailoverSteps
   import opened FailoverInvariant
   import opened FailoverTime
+  import opened FailoverSilence
   import opened FailoverQuiet
   import opened FailoverElection
   import opened FailoverJoining
   import opened FailoverBackoff
   import opened FailoverServing
 
-  function Bound(r: Run): int { r.times.sync + Product(3 * r.voters + 3, Attempt(r)) }
+  function Bound(r: Run): int { r.closing + r.times.settle + AllAttempts(r.times, |r.voters|, r.servers) }
 
-  // Failover ends: from the bound on, one healthy server is the established leader, and all others serve under it.
+  // Failover ends: from the bound on, a hub is established and the only leader, and all its neighbours serve under it.
   // Each of its proposals is then committed on all of them within three messages and a write.
   lemma FailoverEnds(r: Run) returns (l: nat)
     requires IsRun(r)
-    ensures l in r.healthy
-    ensures forall k: nat | Now(r, k) >= Bound(r) :: IsEstablished(ServerAt(r, k, l))
+    ensures IsHub(r, l)
+    ensures forall k: nat | Now(r, k) >= Bound(r) :: IsEstablished(ServerAt(r, k, l)) && HasNoRival(r, k, l)
     ensures forall k: nat, f: nat | Now(r, k) >= Bound(r) && IsPair(r, f, l) :: ServesUnder(r, k, f, l)
     ensures forall k: nat, b: nat, i: nat {:trigger StepAt(r, k), ServerAt(r, b, i)} |
-              && Now(r, k) >= Bound(r) && Takes(r, k, l, Proposed) && i in r.healthy
+              && Now(r, k) >= Bound(r) && Takes(r, k, l, Proposed) && (i == l || IsPair(r, i, l))
               && Now(r, b) >= Now(r, k) + 3 * r.times.message + r.times.write ::
               ServerAt(r, b, i).committed >= StepAt(r, k).after.last
   {
     var z;
     z, l := SomeAttemptSucceeds(r);
-    forall k: nat {:trigger Now(r, k)} | Now(r, k) >= Bound(r) ensures AllServe(r, k, l) {
+    forall k: nat {:trigger Now(r, k)} | Now(r, k) >= Bound(r) ensures AllServe(r, k, l) && HasNoRival(r, k, l) {
       if k < z { Later(r, k, z); }
-      KeepServing(r, z, k, l);
+      KeepServing(r, z, k, l); LeadsAlone(r, z, k, l);
     }
     forall k: nat, f: nat | Now(r, k) >= Bound(r) && IsPair(r, f, l) ensures ServesUnder(r, k, f, l) {
       IsServing(r, k, f, l);
     }
     forall k: nat, b: nat, i: nat {:trigger StepAt(r, k), ServerAt(r, b, i)} |
-      && Now(r, k) >= Bound(r) && Takes(r, k, l, Proposed) && i in r.healthy
+      && Now(r, k) >= Bound(r) && Takes(r, k, l, Proposed) && (i == l || IsPair(r, i, l))
       && Now(r, b) >= Now(r, k) + 3 * r.times.message + r.times.write
       ensures ServerAt(r, b, i).committed >= StepAt(r, k).after.last
     { AllCommit(r, k, b, i, l); }
   }
 
-  lemma QuietAttemptSucceeds(r: Run, a: nat, z: nat) returns (l: nat)
-    requires IsQuiet(r, a, z) && Now(r, z) >= Now(r, a) + Attempt(r)
-    ensures AllServe(r, z, l)
+  lemma LeadsAlone(r: Run, a: nat, b: nat, l: nat)
+    requires IsRun(r) && AllServe(r, a, l) && a <= b && Now(r, b) >= Now(r, a) + r.times.message
+    ensures HasNoRival(r, b, l)
   {
-    var b := GetsStable(r, a, z);
-    if leader: nat :| leader in r.healthy && ServerAt(r, b, leader).role.Leads? {
-      SynchronizationEnds(r, b, z, leader);
-      return leader;
+    Settings(r);
+    forall k: nat, p: nat | a <= k && p in Reached(r, l) ensures IsFor(r, k, p, l) {
+      ServingStep(r, a, k, p, l); Shaped(r, k, p); OfRole(ServerAt(r, k, p));
     }
-    ElectionEnds(r, b, z);
-    assert false;
+    forall k: nat | a <= k ensures !Fails(r, k, l) { ServingStep(r, a, k, l, l); }
+    forall j: nat | j in r.healthy && j != l ensures !ServerAt(r, b, j).role.Leads? {
+      NoRival(r, a, b, l, Reached(r, l), j);
+    }
+  }
+
+  ghost predicate Succeeds(r: Run, k: nat, l: nat, time: int) {
+    AllServe(r, k, l) && Now(r, k) + r.times.message < time
+  }
+
+  lemma QuietAttemptSucceeds(r: Run, a: nat, z: nat) returns (end: nat, l: nat)
+    requires IsQuiet(r, a, z) && Now(r, z) == Now(r, a) + Attempt(r.times)
+    ensures Succeeds(r, end, l, Now(r, z))
+  {
+    Settings(r);
+    var stable := GetsStable(r, a, z);
+    var elected := When(r, Now(r, stable) + r.times.settle + 4 * r.times.message);
+    ElectionEnds(r, stable, elected);
+    l :| l in r.healthy && ServerAt(r, elected, l).role.Leads?;
+    var joined := Gather(r, elected, z, l);
+    end := When(r, Now(r, z) - 2 * r.times.message);
+    CopyEnds(r, end, z, l); SynchronizationEnds(r, joined, end, l);
   }
 
   predicate RingsBefore(h: Host, alarm: Alarm, horizon: int) { alarm in h.alarms && h.alarms[alarm] < horizon }
 
-  // How often a server can still upset the others before the horizon, patient starts apart.
-  function UpsetsOf(h: Host, horizon: int): nat {
-    if h.server.role.Leads? then 1
-    else (if !h.server.backsOff || RingsBefore(h, Backoff, horizon) then 2 else 0)
-         + (if h.server.role.Follows? && RingsBefore(h, TimeoutOf(h.server), horizon) then 1 else 0)
+  // How often a server can still upset the others before the horizon, unless it wins patiently.
+  function UpsetsOf(r: Run, k: nat, horizon: int, i: nat): nat {
+    var h, s := HostAt(r, k, i), ServerAt(r, k, i);
+    var mayStepDown := s.role.Leads? || !s.backsOff || (s.stage >= 3 && RingsBefore(h, Synchronization, horizon));
+    var mayTimeOut := s.role.Follows? && s.stage < 6 && RingsBefore(h, TimeoutOf(s), horizon);
+    One(mayStepDown && i in r.voters) + One(mayTimeOut)
   }
 
-  function UpsetsLeft(r: Run, k: nat, horizon: int, n: nat): (left: nat)
-    ensures left <= 3 * n
-  { if n == 0 then 0 else UpsetsLeft(r, k, horizon, n - 1) + UpsetsOf(HostAt(r, k, n - 1), horizon) }
+  function One(holds: bool): nat { if holds then 1 else 0 }
 
-  // Needs BacksOff.
+  function UpsetsLeft(r: Run, k: nat, horizon: int, n: nat): nat {
+    if n == 0 then 0 else UpsetsLeft(r, k, horizon, n - 1) + UpsetsOf(r, k, horizon, n - 1)
+  }
+
+  lemma {:induction false} FewUpsets(r: Run, k: nat, horizon: int, n: nat, voters: set<nat>)
+    requires forall i | i in r.voters && i < n :: i in voters
+    ensures UpsetsLeft(r, k, horizon, n) <= n + |voters|
+  { if n > 0 { FewUpsets(r, k, horizon, n - 1, voters - {n - 1}); } }
+
+  // Needs BacksOff and KeepsBackingOff.
   lemma UsesAnUpset(r: Run, k: nat, horizon: int, i: nat)
-    requires IsRun(r) && 0 <= Now(r, k) < horizon <= Now(r, k) + r.times.sync && !IsPatientStart(r.events(k))
-    ensures UpsetsOf(HostAt(r, k + 1, i), horizon) + (if Acts(r, k, i) && IsUpset(r.events(k)) then 1 else 0)
-         <= UpsetsOf(HostAt(r, k, i), horizon)
+    requires IsRun(r) && r.closing <= Now(r, k) < horizon <= Now(r, k) + r.times.init
+    ensures UpsetsOf(r, k + 1, horizon, i) + One(Fails(r, k, i))
+         <= UpsetsOf(r, k, horizon, i) + One(WinsPatiently(r, k, i) && !Fails(r, k, i))
   {
     Settings(r); HostStep(r, k, i);
-    if Acts(r, k, i) { OfTerm(StepAt(r, k)); OfWait(StepAt(r, k)); OfTimers(StepAt(r, k)); }
+    if !Acts(r, k, i) { return; }
+    var e, s, t := StepAt(r, k), ServerAt(r, k, i), ServerAt(r, k + 1, i);
+    assert Fails(r, k, i) ==> s.stage < 6 && (s.role.Leads? ==> i in r.voters) by {
+      Shaped(r, k, i); OfRole(s); IsKnown(r, k, i, s.vote.candidate);
+      if Fails(r, k, i) && s.stage == 6 { FollowerHearsLeader(r, k, i, s.vote.candidate); }
+    }
+    assert t.role.Follows? ==> t.stage <= StageUnder(s, t.vote.candidate) + 2 by {
+      if t.role.Follows? { EndsDone(e); OfRole(t); OfJoining(e, t.vote.candidate); }
+    }
+    OfWait(e); OfTimers(e);
   }
 
   lemma {:induction false} UpsetsFall(r: Run, k: nat, horizon: int, n: nat)
-    requires IsRun(r) && 0 <= Now(r, k) < horizon <= Now(r, k) + r.times.sync && !IsPatientStart(r.events(k))
-    ensures UpsetsLeft(r, k + 1, horizon, n) + (if IsUpset(r.events(k)) && StepAt(r, k).after.self < n then 1 else 0)
-         <= UpsetsLeft(r, k, horizon, n)
+    requires IsRun(r) && r.closing <= Now(r, k) < horizon <= Now(r, k) + r.times.init
+    ensures var i := StepAt(r, k).after.self;
+            UpsetsLeft(r, k + 1, horizon, n) + One(i < n && IsUpset(r, k))
+            <= UpsetsLeft(r, k, horizon, n) + One(i < n && WinsPatiently(r, k, i) && !IsUpset(r, k))
   {
+    hide UpsetsOf;
     if n > 0 { UpsetsFall(r, k, horizon, n - 1); UsesAnUpset(r, k, horizon, n - 1); }
   }
 
-  // Either all serve within twice the time of an attempt, or that time uses up an upset.
-  lemma Try(r: Run, a: nat, z: nat, horizon: int) returns (end: nat, l: nat)
-    requires IsRun(r) && a <= z && Now(r, a) >= r.times.sync + r.times.settle && Now(r, z) == Now(r, a) + Attempt(r)
-    requires Now(r, z) <= horizon <= Now(r, a) + r.times.sync
-    requires forall k: nat | k < z :: Now(r, k) < Now(r, z)
-    ensures || (AllServe(r, end, l) && Now(r, end) < Now(r, z) + Attempt(r))
-            || UpsetsLeft(r, z, horizon, r.voters) < UpsetsLeft(r, a, horizon, r.voters)
+  // Within the time of an attempt all serve, or step z uses up an upset, or it ends a term that began patiently at b.
+  lemma Try(r: Run, a: nat, horizon: int) returns (z: nat, b: nat, l: nat)
+    requires IsRun(r) && Now(r, a) >= r.closing + r.times.settle
+    requires Now(r, a) + Attempt(r.times) <= horizon <= Now(r, a) + r.times.init
+    ensures || Succeeds(r, z, l, Now(r, a) + Attempt(r.times))
+            || (&& Now(r, a) <= Now(r, z + 1) <= Now(r, a) + Attempt(r.times)
+                && UpsetsLeft(r, z + 1, horizon, r.servers) <= UpsetsLeft(r, a, horizon, r.servers)
+                && (|| UpsetsLeft(r, z + 1, horizon, r.servers) < UpsetsLeft(r, a, horizon, r.servers)
+                    || (IsQuiet(r, a, b) && FailsPatiently(r, b, z))))
   {
+    hide UpsetsLeft, AllServe;
     Settings(r);
-    var left := UpsetsLeft(r, a, horizon, r.voters);
-    for k: nat := a to z
-      invariant UpsetsLeft(r, k, horizon, r.voters) <= left
-      invariant UpsetsLeft(r, k, horizon, r.voters) < left || IsQuiet(r, a, k)
+    var end := When(r, Now(r, a) + Attempt(r.times));
+    b, l := end, 0;
+    for k: nat := a to end
+      invariant IsQuiet(r, a, k) && (b == end || (a <= b < k && WinsPatiently(r, b, l)))
+      invariant UpsetsLeft(r, k, horizon, r.servers) <= UpsetsLeft(r, a, horizon, r.servers) + One(b < end)
     {
-      Later(r, a, k);
-      if IsPatientStart(r.events(k)) {
-        end := PatientStartHolds(r, k, StepAt(r, k).after.self);
-        l := QuietAttemptSucceeds(r, k + 1, end);
-        return;
+      var i := StepAt(r, k).after.self;
+      Later(r, a, k); Later(r, a, b); Clock(r, k); UpsetsFall(r, k, horizon, r.servers);
+      assert Acts(r, k, i) ==> i in r.healthy by { HostStep(r, k, i); }
+      if IsUpset(r, k) { return k, b, l; }
+      if WinsPatiently(r, k, i) {
+        assert b == end by {
+          var _ := WinsAlone(r, k, i);
+          if b < end { HostStep(r, b, l); LeadersStay(r, a, k, b + 1, k, l); }
+        }
+        b, l := k, i;
       }
-      UpsetsFall(r, k, horizon, r.voters);
-      assert r.events(k).Act? ==> StepAt(r, k).after.self in r.healthy by { HostStep(r, k, 0); }
     }
-    end, l := z, 0;
-    if IsQuiet(r, a, z) { l := QuietAttemptSucceeds(r, a, z); }
+    z, l := QuietAttemptSucceeds(r, a, end);
   }
 
   lemma SomeAttemptSucceeds(r: Run) returns (end: nat, l: nat)
     requires IsRun(r)
-    ensures AllServe(r, end, l) && Now(r, end) < Bound(r)
+    ensures Succeeds(r, end, l, Bound(r))
   {
+    hide UpsetsLeft, AllServe, FailsPatiently, IsQuiet;
     Settings(r);
-    var first, tries := r.times.sync + r.times.settle, 3 * r.voters + 1;
-    var horizon := first + Product(tries, Attempt(r));
-    assert Product(tries + 2, Attempt(r)) == Product(tries + 1, Attempt(r)) + Attempt(r);
+    var first, horizon := r.closing + r.times.settle, Bound(r);
     var a := When(r, first);
-    for done: nat := 0 to tries
-      invariant Now(r, a) == first + Product(done, Attempt(r)) && UpsetsLeft(r, a, horizon, r.voters) + done < tries
+    var tries: nat := |r.voters| + r.servers + 1;
+    FewUpsets(r, a, horizon, r.servers, r.voters);
+    while true
+      invariant first <= Now(r, a) <= horizon - Product(tries, 2 * Attempt(r.times))
+      invariant 0 <= UpsetsLeft(r, a, horizon, r.servers) < tries
+      decreases tries
     {
-      ProductGrows(done + 1, tries, Attempt(r));
-      var z := When(r, Now(r, a) + Attempt(r));
-      end, l := Try(r, a, z, horizon);
-      if AllServe(r, end, l) && Now(r, end) < Now(r, z) + Attempt(r) { return; }
-      a := z;
+      var z, b, leader := Try(r, a, horizon);
+      if Succeeds(r, z, leader, horizon) { return z, leader; }
+      var next;
+      end, next, l := Try(r, z + 1, horizon);
+      if Succeeds(r, end, l, horizon) { return; }
+      if UpsetsLeft(r, end + 1, horizon, r.servers) == UpsetsLeft(r, a, horizon, r.servers) {
+        NotTwice(r, b, z, next, end);
+      }
+      a, tries := end + 1, tries - 1;
     }
-    assert false;
   }
 }

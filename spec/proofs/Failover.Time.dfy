@@ -15,10 +15,6 @@ module FailoverTime {
     forall k: nat {:trigger ServerAt(r, k, i)} | a <= k <= b :: HasLink(ServerAt(r, k, i), p)
   }
 
-  ghost predicate ElectsDuring(r: Run, a: nat, b: nat, i: nat) {
-    forall k: nat {:trigger ServerAt(r, k, i)} | a <= k <= b :: ServerAt(r, k, i).role.Elects?
-  }
-
   predicate Takes(r: Run, k: nat, i: nat, input: Input) { Acts(r, k, i) && StepAt(r, k).input == input }
 
   // A link that has closed stays so while either end still uses it.
@@ -114,28 +110,10 @@ module FailoverTime {
     }
   }
 
-  lemma LinkOpens(r: Run, a: nat, b: nat, i: nat, j: nat) returns (k: nat)
-    requires IsRun(r) && IsPair(r, i, j) && a <= b && Now(r, b) >= Now(r, a) + r.times.reopen && Now(r, a) >= 0
-    ensures a <= k <= b && HasLink(ServerAt(r, k, i), j)
-  {
-    assert HostAt(r, a, i).lacks(j) <= Now(r, b) by { Sound(r, a, i); }
-    k := a;
-    while !HasLink(ServerAt(r, k, i), j)
-      invariant a <= k <= b && HostAt(r, k, i).lacks(j) <= Now(r, b)
-      decreases b - k
-    {
-      LinkPunctual(r, k, i, j); HostStep(r, k, i);
-      k := k + 1;
-    }
-  }
-
   // Server i could tell j this ballot in state k, or in the step after it.
   predicate Held(r: Run, k: nat, b: nat, i: nat, j: nat, x: Ballot) {
-    var s, t := ServerAt(r, k, i), ServerAt(r, k + 1, i);
-    || (if IsFollower(s, j) then HasNoLeader(x) else x == BallotOf(s))
-    || (k < b && HasNoLeader(x) && s.role.Leads? && t.role.Elects?)
-    || (k < b && HasNoLeader(x) && s.role.Elects?
-        && (!IsFit(s) || (!t.role.Elects? && x == Ballot(Looking, t.round, t.vote))))
+    || (if IsFollower(ServerAt(r, k, i), j) then HasNoLeader(x) else x == BallotOf(ServerAt(r, k, i)))
+    || (k < b && Acts(r, k, i) && IsPassing(StepAt(r, k), x))
   }
 
   // Needs AnnouncesTheTruth.
@@ -167,7 +145,7 @@ module FailoverTime {
   lemma Recent(r: Run, b: nat, i: nat, j: nat, at: nat) returns (k: nat)
     requires IsRun(r) && IsPair(r, i, j) && IsOpen(r, b, i, j) && at <= |ChannelAt(r, b, i, j).notes|
     requires Now(r, b) >= r.times.message + r.times.write
-    ensures k <= b && Now(r, k) > Now(r, b) - r.times.message && IsFit(ServerAt(r, k, i))
+    ensures k <= b && Now(r, k) > Now(r, b) - r.times.message && IsFit(r, ServerAt(r, k, i))
     ensures var x := Item(ChannelAt(r, b, i, j), at);
             Held(r, k, b, i, j, x) || (at == 0 && x == NoBallot && !HasLink(ServerAt(r, k, i), j))
   {

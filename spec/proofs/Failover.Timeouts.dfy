@@ -38,10 +38,10 @@ module FailoverTimeouts {
     assert !IsNewTimeout(StepAt(r, k)) && !IsEstablished(ServerAt(r, k, i));
   }
 
-  // An established leader steps down within two checks once the servers that it hears from are no quorum.
+  // An established leader steps down within two checks once the voters that it hears from are no quorum.
   lemma LonelyLeaderStepsDown(r: Run, a: nat, b: nat, i: nat, heard: set<nat>)
-    requires KeepsPhase(r, a, b, i) && IsEstablished(ServerAt(r, a, i)) && i in heard && 2 * |heard| <= r.voters
-    requires forall p: nat | p !in heard :: HearsNothingFrom(r, a, b, i, p)
+    requires KeepsPhase(r, a, b, i) && IsEstablished(ServerAt(r, a, i)) && i in heard && 2 * |heard| <= |r.voters|
+    requires forall p: nat | p in r.voters - heard :: HearsNothingFrom(r, a, b, i, p)
     ensures Now(r, b) < Now(r, a) + 2 * (r.times.sync + r.times.message)
   {
     if Now(r, b) >= Now(r, a) + 2 * (r.times.sync + r.times.message) {
@@ -49,7 +49,7 @@ module FailoverTimeouts {
       var second := Check(r, a, first + 1, b, i);
       var s := ServerAt(r, second, i);
       var alive := QuorumOf(s, Alive);
-      Shaped(r, second, i);
+      Shaped(r, second, i); Later(r, a, second); Punctual(r, second, i);
       assert |alive - heard| > 0;
       var p :| p in alive - heard;
       assert HearsNothingFrom(r, a, b, i, p);
@@ -112,7 +112,7 @@ module FailoverTimeouts {
   // Needs Withdraws.
   lemma HungServerWithdraws(steps: seq<Step>, second: nat, last: nat)
     requires Hangs(steps) && 0 < second <= last < |steps| && steps[0].input.Overdue? && steps[second].input.Overdue?
-    requires |steps[second].before.peers| > 2
+    requires IsSpare(steps[second].before)
     ensures BallotOf(steps[last].after).standing.Joining?
   {
     OfDisk(steps[0]);

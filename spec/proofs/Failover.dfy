@@ -2,7 +2,7 @@
 // servers gets a leader in time and keeps it, and the compiled form of this file judges each step of the real Peer.
 //
 // A duty looks at one step: the input, the states before and after it, and the effects. What keeps the data safe is in
-// Zab.dfy, so this model knows no histories. The voters are numbered from 0 in the order of their ids, and are fixed.
+// Zab.dfy, so this model knows no histories. The servers are numbered from 0 in the order of their ids.
 module Failover {
   newtype {:nativeType "long"} Zxid = z: int | 0 <= z < 0x8000_0000_0000_0000
 
@@ -11,23 +11,32 @@ module Failover {
   datatype Standing = Unknown | Looking | Joining | Following | Leading
 
   // What a NOTIFICATION says.
-  datatype Ballot = Ballot(standing: Standing, round: int, vote: Vote)
+  datatype Ballot = Ballot(standing: Standing, vote: Vote)
 
-  const NoBallot := Ballot(Unknown, 0, Vote(0, 0, 0))
+  const NoBallot := Ballot(Unknown, Vote(0, 0, 0))
 
   predicate IsAhead(a: Vote, b: Vote) { a.epoch > b.epoch || (a.epoch == b.epoch && a.zxid > b.zxid) }
 
   predicate IsBetter(a: Vote, b: Vote) { IsAhead(a, b) || (!IsAhead(b, a) && a.candidate > b.candidate) }
 
-  predicate Beats(a: Ballot, b: Ballot) { a.round > b.round || (a.round == b.round && IsBetter(a.vote, b.vote)) }
+  predicate IsLevel(a: Vote, b: Vote) { a.epoch == b.epoch && a.zxid == b.zxid }
+
+  predicate IsBlank(v: Vote) { v.epoch < 0 }
+
+  // With this ballot, server p says that it is a candidate.
+  predicate Stands(b: Ballot, p: nat) { b.standing.Looking? && b.vote.candidate == p && !IsBlank(b.vote) }
 
   predicate HasNoLeader(b: Ballot) { b.standing.Looking? || b.standing.Joining? }
 
-  // Data stands for DIFF, TRUNC and SNAP.
+  // Data stands for DIFF, TRUNC and SNAP. Fetch is the ACKEPOCH of a leader that catches up, and a Copy is any message
+  // of the answer.
   datatype Message =
     | CEpoch(accepted: int, counts: bool) | NewEpoch(epoch: int) | AckEpoch(promised: bool, history: Vote)
     | NewLeader | AckNewLeader | UpToDate
     | Data | Propose(zxid: Zxid) | Ack(zxid: Zxid) | Commit(zxid: Zxid) | Ping | Pong
+    | Fetch | Copy(isLast: bool)
+
+  predicate IsHistory(m: Message) { m.Data? || m.Propose? || m.NewLeader? }
 
   // A follower joins by six messages, of which it sends the odd ones. The *stage* of either side is the number of the
   // last one that it has sent or handled.
@@ -38,27 +47,37 @@ module Failover {
 
   predicate IsOdd(stage: nat) { stage == 1 || stage == 3 || stage == 5 }
 
-  datatype Alarm = Resend | Settles | Discovery | Synchronization | Heartbeat | QuorumCheck | LeaderSilent | Backoff
+  datatype Alarm = Resend | Settles | Discovery | Synchronization | Heartbeat | QuorumCheck | LeaderSilent
 
-  // What a server knows of a voter. Only a leader uses the fields from `stage` on, and it has a `position` for itself.
-  datatype Peer = Peer(linked: bool, ballot: Ballot, stage: nat, counts: bool, alive: bool, position: Zxid)
+  // What a server knows of another. Only a leader uses the fields from `stage` on, and it has a `position` for itself.
+  datatype Peer = Peer(
+    linked: bool, ballot: Ballot,
+    steady: bool,      // it has voted for this server since that began its wait
+    stage: nat, counts: bool, alive: bool,
+    refused: bool,     // it has answered NEWEPOCH, but not with a promise that counts
+    position: Zxid)
+
+  const Stranger := Peer(false, NoBallot, false, 0, false, false, false, 0)
 
   datatype Role = Elects | Follows | Leads
 
   datatype Server = Server(
     self: nat,
-    bounded: bool,     // the setting BoundsFailover
+    voters: set<nat>,  // by its own history
+    changing: bool,    // it is in the middle of a reconfig or of gaining its vote, which suspends some duties
+    observes: bool,    // it is no voter, and no reconfig makes it act as one
     patience: nat,     // the setting MaxUnansweredVotes
     peers: seq<Peer>, role: Role,
     stage: nat,        // a leader's is 1 once it has chosen its epoch, 2 in synchronization, and 3 when established
-    round: int, vote: Vote,
+    vote: Vote,
     own: Vote,         // its vote for itself
     silence: nat,      // how often it has repeated its vote since it last heard from its candidate
     settling: bool, backsOff: bool, hasVote: bool, stalled: bool,
     writes: nat,       // how many writes are in flight
     awaited: nat,      // how many of them must finish before it can go on to its next stage
     epoch: int,        // its accepted epoch; for a leader the epoch that it has chosen, or the least that it can choose
-    refused: bool,     // a follower has answered its NEWEPOCH without a promise
+    recent: Vote,      // a new leader's most recent follower, or its own vote if none is ahead
+    copies: bool,      // it has asked that follower for its history
     spent: bool,       // its epoch has no zxid left
     last: Zxid, committed: Zxid)
 
@@ -75,26 +94,28 @@ module Failover {
     before: Server, input: Input, after: Server, outputs: seq<Output>, armed: seq<Alarm>, written: seq<Zxid>)
 
   function PeerOf(s: Server, p: nat): Peer {
-    if p < |s.peers| then s.peers[p] else Peer(false, NoBallot, 0, false, false, 0)
+    if p < |s.peers| then s.peers[p] else Stranger
   }
 
   function OutputTo(e: Step, p: nat): Output { if p < |e.outputs| then e.outputs[p] else Output([], [], false) }
 
-  predicate IsFit(s: Server) { s.hasVote && !s.stalled }
+  predicate MayVote(s: Server) { s.hasVote && !s.stalled && !s.observes }
 
   function BallotOf(s: Server): Ballot {
     var standing := if s.role.Leads? then Leading else if s.role.Follows? then Following
-                    else if IsFit(s) then Looking else Joining;
-    Ballot(standing, s.round, s.vote)
+                    else if MayVote(s) then Looking else Joining;
+    Ballot(standing, s.vote)
   }
 
   predicate IsFollower(s: Server, leader: nat) { s.role.Follows? && s.vote.candidate == leader }
 
   predicate IsEstablished(s: Server) { s.role.Leads? && s.stage == 3 }
 
-  predicate IsCandidate(s: Server) { s.role.Elects? && s.vote.candidate == s.self }
+  predicate IsWaiting(s: Server) { s.role.Elects? && s.settling }
 
-  predicate IsHoldingBack(s: Server) { s.role.Elects? && s.backsOff && s.settling }
+  predicate CopiesFrom(s: Server, p: nat) { s.copies && s.recent.candidate == p }
+
+  predicate Synchronizes(s: Server) { s.role.Leads? && s.stage >= 2 }
 
   // The alarm at which a leader or follower gives up.
   function TimeoutOf(s: Server): Alarm {
@@ -102,47 +123,47 @@ module Failover {
     else if s.stage < 3 then Discovery else if s.stage < 6 then Synchronization else LeaderSilent
   }
 
-  predicate Supports(b: Ballot, s: Server) {
-    !b.standing.Unknown? && !b.standing.Joining? && b.round == s.round && b.vote.candidate == s.self
-  }
+  predicate Supports(b: Ballot, s: Server) { b == Ballot(Looking, s.vote) }
 
   // The servers that a server counts, by what it knows.
-  datatype Group = Voters | Backers | FollowersOf(leader: nat) | AtStage(stage: nat) | Alive | Uncommitted
+  datatype Group = Linked | Able | Supporters | Steady | Backers | Willing | AtStage(stage: nat) | Alive | Uncommitted
 
   predicate IsIn(s: Server, g: Group, p: nat) {
     var it := PeerOf(s, p);
     match g
-    case Voters => p == s.self || Supports(it.ballot, s)
-    case Backers => p == s.self || Supports(it.ballot, s) || (it.stage > 0 && it.counts)
-    case FollowersOf(l) =>
-      (it.ballot.standing.Following? || it.ballot.standing.Leading?) && it.ballot.vote.candidate == l
+    case Linked => p == s.self || it.linked
+    case Able => p == s.self || (it.linked && !it.ballot.standing.Joining?)
+    case Supporters => p == s.self || Supports(it.ballot, s)
+    case Steady => p == s.self || (it.steady && Supports(it.ballot, s))
+    case Backers => p == s.self || (it.stage > 0 && it.counts) || Supports(it.ballot, s)
+    case Willing => p == s.self || (it.stage > 0 && it.counts && !it.refused)
     case AtStage(least) => p == s.self || (it.stage >= least && it.counts)
     case Alive => p == s.self || (it.stage > 0 && it.counts && it.alive)
     case Uncommitted => (p == s.self || it.stage >= 5) && it.position > s.committed
   }
 
   function Count(s: Server, g: Group, n: nat): nat {
-    if n == 0 then 0 else Count(s, g, n - 1) + (if IsIn(s, g, n - 1) then 1 else 0)
+    if n == 0 then 0 else Count(s, g, n - 1) + (if IsIn(s, g, n - 1) && n - 1 in s.voters then 1 else 0)
   }
 
-  opaque predicate IsQuorum(s: Server, g: Group) { 2 * Count(s, g, |s.peers|) > |s.peers| }
+  opaque predicate IsQuorum(s: Server, g: Group) { 2 * Count(s, g, |s.peers|) > |s.voters| }
 
-  predicate Agrees(s: Server, p: nat) {
-    var it := PeerOf(s, p);
-    it.linked ==> it.ballot.standing.Joining? || it.ballot == Ballot(Looking, s.round, s.vote)
-  }
+  predicate IsMissing(s: Server, p: nat) { PeerOf(s, p).linked && PeerOf(s, p).stage == 0 }
 
-  predicate IsUnanimous(s: Server) { IsQuorum(s, Voters) && forall p | 0 <= p < |s.peers| :: Agrees(s, p) }
+  predicate OwesPromise(s: Server, p: nat) { 0 < PeerOf(s, p).stage < 3 && PeerOf(s, p).counts && p in s.voters }
 
-  predicate IsMissing(s: Server, p: nat) { Supports(PeerOf(s, p).ballot, s) && PeerOf(s, p).stage == 0 }
-
-  predicate OwesPromise(s: Server, p: nat) { 0 < PeerOf(s, p).stage < 3 && PeerOf(s, p).counts }
+  predicate IsRefused(s: Server) { exists p | 0 <= p < |s.peers| :: PeerOf(s, p).refused }
 
   predicate Breaks(e: Step, p: nat) { e.input == Disconnected(p) || OutputTo(e, p).closes }
 
   predicate Stays(e: Step, role: Role) { e.before.role == role && e.after.role == role }
 
-  predicate KeepsVote(e: Step) { e.after.round == e.before.round && e.after.vote == e.before.vote }
+  // The server gives up its role. It can take another in the same step.
+  predicate Leaves(e: Step) {
+    !e.before.role.Elects? && (e.after.role != e.before.role || e.after.vote.candidate != e.before.vote.candidate)
+  }
+
+  predicate Wins(e: Step) { !e.before.role.Leads? && e.after.role.Leads? }
 
   predicate IsFrom(input: Input, p: nat) { (input.Told? || input.Received?) && input.peer == p }
 
@@ -159,16 +180,17 @@ module Failover {
 
   datatype Guard =
     | Allowed
-    | VotesForReachable | FollowsItsCandidate | AwaitsLateVotes | AwaitsUnanimity
-    | KnowsItsLeader | KeepsAQuorum | GoesOnWithAQuorum | AnswersItsLeader | CommitsAtOnce
-    | ForgetsClosedLinks | JoinsALeader | AnswersFollowers
+    | JoinsALeader | VotesForACandidate | StandsWithAQuorum | VotesForTheBest
+    | AwaitsLateVotes | WaitsWithAQuorum
+    | KnowsItsLeader | KeepsAQuorum | GoesOnWithAQuorum | CopiesFromAFollower | AnswersItsLeader | CommitsAtOnce
+    | ForgetsClosedLinks | AnswersFollowers
     | KnowsItsLinks | ClosesForAReason | ClosesWhenItLeaves
-    | AnnouncesChanges | AnnouncesTheTruth | RepeatsItsVote | AnswersVoters | RemembersBallots
-    | NeverVotesLower | AdoptsBetterVotes | ChangesVoteForAReason | FollowsOnlyLeaders | KeepsItsHistory
-    | BacksOff | KeepsBackingOff | LeadsAfterItsWait | RestartsItsWait | SetsTheWait | EndsTheWait
-    | KeepsItsRole | LeaderStays | CountsPromises | FollowerStays | LeavesAFormerLeader
-    | FollowerMovesOn | LeaderMovesOn | SendsTheNextMessage | AwaitsItsVoters | ReportsItsPast | ChoosesALaterEpoch
+    | AnnouncesChanges | AnnouncesTheTruth | RepeatsItsVote | RemembersBallots
+    | BacksOff | KeepsBackingOff | LeadsAfterItsWait | RestartsItsWait | KeepsItsWait | EndsTheWait
+    | KeepsItsRole | FollowsOnlyLeaders | KeepsItsHistory | LeaderStays | FollowerStays | LeavesAFormerLeader
+    | FollowerMovesOn | LeaderMovesOn | SendsTheNextMessage | AwaitsItsPeers | ReportsItsPast | ChoosesALaterEpoch
     | CountsVoters | AnnouncesItsVote
+    | CountsPromises | NotesTheMostRecent | CopiesForAReason | AsksForHistory | SendsItsHistory | FinishesTheCopy
     | TracksItsWrites | Recovers | Withdraws
     | SetsResend | CountsSilence | DropsSilentCandidate | SetsTimeout | PostponesForAReason | GivesUp | SetsHeartbeat
     | Pings | AnswersPings | NotesLife
@@ -176,26 +198,39 @@ module Failover {
 
   // ---- What must not be left undone at the end of a step
 
+  // For a server without a leader, and for one that has just won.
+  function JudgeChoice(s: Server): Guard {
+    var chosen := PeerOf(s, s.vote.candidate).ballot;
+    if s.changing then Allowed else
+    // ZAB-ELECT-6: a server without a leader joins a peer that says that it leads.
+    if !(s.stalled || forall p | 0 <= p < |s.peers| :: !PeerOf(s, p).ballot.standing.Leading?) then JoinsALeader else
+    // ZAB-ELECT-7: a server votes for a peer that votes for itself, for itself if it reaches a quorum, or for nobody.
+    if !(if s.vote.candidate != s.self then Supports(chosen, s) && !IsBlank(s.vote)
+         else MayVote(s) && !IsBlank(s.vote) ==> s.vote == s.own && IsQuorum(s, Linked))
+    then VotesForACandidate else
+    if !MayVote(s) then Allowed else
+    // ZAB-ELECT-7: a server that reaches a quorum votes for itself, or for a better candidate.
+    if !(IsBetter(s.own, s.vote) ==> !IsQuorum(s, Able)) then StandsWithAQuorum else
+    // ZAB-ELECT-2: a server votes for the best candidate among its peers.
+    if !(forall p | 0 <= p < |s.peers| ::
+           Stands(PeerOf(s, p).ballot, p) ==> !IsBetter(PeerOf(s, p).ballot.vote, s.vote))
+    then VotesForTheBest else
+    Allowed
+  }
+
   function JudgeElector(s: Server): Guard {
-    var chosen := PeerOf(s, s.vote.candidate);
-    if !s.role.Elects? then Allowed else
-    // ZAB-ELECT-7: a server votes for itself as it is, or for a better candidate to which it has a link.
-    if !(if IsCandidate(s) then s.vote == s.own else chosen.linked && IsBetter(s.vote, s.own))
-    then VotesForReachable else
-    // ZAB-ELECT-5: a server follows its candidate once that leads in the same round.
-    if !(IsFit(s) && chosen.ballot.standing.Leading? ==> chosen.ballot.round != s.round) then FollowsItsCandidate else
+    if !s.role.Elects? || s.changing then Allowed else
     // ZAB-ELECT-5: a candidate with enough votes leads, or begins its last wait.
-    if !(IsFit(s) && IsCandidate(s) && IsQuorum(s, Voters) && (s.backsOff ==> IsUnanimous(s)) ==> s.settling)
-    then AwaitsLateVotes else
-    // ZAB-ELECT-10: a candidate that backs off ends its wait when a connected voter doesn't agree.
-    if !(IsHoldingBack(s) ==> IsCandidate(s) && IsUnanimous(s)) then AwaitsUnanimity else
+    if !(MayVote(s) && s.vote == s.own && IsQuorum(s, Supporters) ==> s.settling) then AwaitsLateVotes else
+    // ZAB-ELECT-5: a candidate waits only as long as the same quorum votes for it.
+    if !(s.settling ==> s.vote == s.own && IsQuorum(s, Steady)) then WaitsWithAQuorum else
     Allowed
   }
 
   predicate MayWait(s: Server) {
-    || s.awaited > 0 || !IsQuorum(s, AtStage(2 * s.stage + 1))
-    || (s.stage == 0 && s.backsOff && exists p | 0 <= p < |s.peers| :: IsMissing(s, p))
-    || (s.stage == 1 && s.refused && (!s.bounded || exists p | 0 <= p < |s.peers| :: OwesPromise(s, p)))
+    || s.awaited > 0 || s.copies || !IsQuorum(s, AtStage(2 * s.stage + 1))
+    || (s.stage == 0 && s.settling && exists p | 0 <= p < |s.peers| :: IsMissing(s, p))
+    || (s.stage == 1 && IsRefused(s) && exists p | 0 <= p < |s.peers| :: OwesPromise(s, p))
   }
 
   function JudgeRole(s: Server): Guard {
@@ -203,8 +238,12 @@ module Failover {
     // ZAB-BEAT-1: a leader votes for itself, and a follower has a link to its leader.
     if !(if s.role.Leads? then s.vote.candidate == s.self else PeerOf(s, s.vote.candidate).linked)
     then KnowsItsLeader else
-    // ZAB-ELECT-11: a leader steps down once its voters and followers are no quorum.
-    if !(s.role.Leads? && s.bounded ==> IsQuorum(s, Backers)) then KeepsAQuorum else
+    // ZAB-DISC-10: a leader copies only in discovery, from a follower that has answered and is ahead of it.
+    if !(s.copies ==> s.stage == 1 && PeerOf(s, s.recent.candidate).stage == 3 && IsAhead(s.recent, s.vote))
+    then CopiesFromAFollower else
+    if s.changing then Allowed else
+    // ZAB-ELECT-9: a leader is a voter, and steps down once its supporters and followers are no quorum.
+    if !(s.role.Leads? ==> s.self in s.voters && IsQuorum(s, Backers)) then KeepsAQuorum else
     // ZAB-DISC-8: a new leader goes on, or steps down, once a quorum has answered and its own write has finished.
     if !(s.role.Leads? && s.stage < 3 ==> MayWait(s)) then GoesOnWithAQuorum else
     // ZAB-SYNC-9: a follower answers NEWEPOCH and NEWLEADER as soon as its write has finished.
@@ -216,14 +255,11 @@ module Failover {
 
   function JudgeEntry(s: Server, p: nat): Guard {
     var it := PeerOf(s, p);
+    var isDue := IsOdd(it.stage) && it.stage < 2 * s.stage && !s.copies && (s.stage == 3 || p in s.voters);
     // ZAB-BEAT-1: a server doesn't count a vote or a follower whose link has closed.
-    if !(it.linked || (it.ballot.standing.Unknown? && it.stage == 0)) then ForgetsClosedLinks else
-    // ZAB-ELECT-6: a server without a leader joins one that a quorum follows.
-    if !(s.role.Elects? && IsFit(s) && it.ballot.standing.Leading? ==> !IsQuorum(s, FollowersOf(p)))
-    then JoinsALeader else
+    if !(it.linked || (it.ballot == NoBallot && it.stage == 0)) then ForgetsClosedLinks else
     // ZAB-SYNC-12: a leader answers each follower as soon as it has got that far itself, and no sooner.
-    if !(it.stage <= 2 * s.stage + 1
-         && (IsOdd(it.stage) && it.stage < 2 * s.stage ==> it.stage == 2 * s.stage - 1 && s.awaited > 0))
+    if !(it.stage <= 2 * s.stage + 1 && (isDue ==> it.stage == 2 * s.stage - 1 && s.awaited > 0))
     then AnswersFollowers else
     Allowed
   }
@@ -239,10 +275,10 @@ module Failover {
     // ZAB-BEAT-5: a server closes a link only when it gives up a role, or a candidate that has long been silent.
     if !(OutputTo(e, p).closes ==>
            if s.role.Elects? then p == s.vote.candidate != s.self && isOutOfPatience
-           else t.role.Elects? && (s.role.Leads? || p == s.vote.candidate))
+           else Leaves(e) && (s.role.Leads? || p == s.vote.candidate))
     then ClosesForAReason else
     // ZAB-BEAT-5: a server that gives up a leader or a follower closes the link to it.
-    if !((IsFollower(s, p) && !t.role.Follows?) || (PeerOf(s, p).stage > 0 && PeerOf(t, p).stage == 0) ==> Breaks(e, p))
+    if !((IsFollower(s, p) && Leaves(e)) || (PeerOf(s, p).stage > 0 && PeerOf(t, p).stage == 0) ==> Breaks(e, p))
     then ClosesWhenItLeaves else
     Allowed
   }
@@ -250,94 +286,56 @@ module Failover {
   // A ballot that the server held only in the middle of the step.
   predicate IsPassing(e: Step, b: Ballot) {
     var s, t := e.before, e.after;
-    HasNoLeader(b) && if s.role.Elects? then !IsFit(s) || (!t.role.Elects? && b == Ballot(Looking, t.round, t.vote))
-                      else s.role.Leads? && t.role.Elects?
+    && HasNoLeader(b)
+    && (|| s.stalled || s.changing || (Leaves(e) && !t.role.Elects?)
+        || (s.role.Elects? && t.role.Leads? && Supports(b, t)))
   }
 
   function JudgeBallots(e: Step, p: nat): Guard {
     var s, t, told, kept := e.before, e.after, OutputTo(e, p).told, PeerOf(e.after, p).ballot;
     if !PeerOf(t, p).linked then Allowed else
     // ZAB-ELECT-4: a server tells its peers each change of its vote or role, and tells a new link where it stands.
-    if !(IsFollower(t, p)
-         || if told == [] then BallotOf(t) == BallotOf(s) && e.input != Connected(p)
-            else told[|told| - 1] == BallotOf(t))
+    if !(if IsFollower(t, p) then Leaves(e) ==> told != []
+         else if told == [] then BallotOf(t) == BallotOf(s) && e.input != Connected(p)
+         else told[|told| - 1] == BallotOf(t))
     then AnnouncesChanges else
-    // ZAB-ELECT-8: a server announces only a vote and a role that it has.
+    // ZAB-ELECT-4: a server announces only a vote and a role that it has.
     if !(forall k | 0 <= k < |told| ::
            || (told[k] == BallotOf(t) && !IsFollower(t, p))
            || (IsPassing(e, told[k]) && forall l | 0 <= l < k :: !told[l].standing.Leading?))
     then AnnouncesTheTruth else
     // ZAB-ELECT-4: a server sends its vote to all peers whenever it sets the alarm for repeating it.
     if !(Resend in e.armed ==> told != []) then RepeatsItsVote else
-    // ZAB-ELECT-8: a server that has a leader answers those that are still electing one.
-    if !(!s.role.Elects? && e.input.Told? && e.input.peer == p && HasNoLeader(e.input.ballot) ==> told != [])
-    then AnswersVoters else
-    // ZAB-ELECT-3: a server keeps each peer's last notification in an election, and as a leader those of its voters.
-    if !(kept == Latest(e, p) || (kept.standing.Unknown? && !Stays(e, Elects)
-           && !(t.role.Leads? && t.stage == 0 && Supports(Latest(e, p), t))))
-    then RemembersBallots else
+    // ZAB-ELECT-4: a server keeps each peer's last notification.
+    if !(kept == Latest(e, p)) then RemembersBallots else
     Allowed
   }
 
-  // ---- Elections
+  // ---- A candidate's wait
 
-  predicate MayVoteFor(s: Server, p: nat) {
-    p == s.self || (PeerOf(s, p).linked && !PeerOf(s, p).ballot.standing.Joining?)
-  }
-
-  predicate ExplainsVote(b: Ballot, s: Server, t: Server) {
-    || (b.standing.Looking? && t.round == b.round && (t.vote == b.vote || (b.round > s.round && t.vote == s.own)))
-    || (b.vote.candidate == s.self && IsBetter(b.vote, s.own) && b.round >= s.round
-        && t.round == b.round + 1 && t.vote == s.own)
-  }
-
-  function JudgeVote(e: Step): Guard {
-    var s, t, chosen := e.before, e.after, e.before.vote.candidate;
-    var votes := s.role.Elects? && !t.role.Follows? && IsFit(s) && IsFit(t) && !e.input.Started?;
-    // ZAB-ELECT-2: within an election, a server moves only to a later round or a better vote.
-    if !(votes ==> !Beats(BallotOf(s), BallotOf(t))) then NeverVotesLower else
-    // ZAB-ELECT-4: a server takes up a later round, and a better vote for a candidate that it can reach.
-    if !(votes && e.input.Told? && e.input.ballot.standing.Looking? && MayVoteFor(s, e.input.ballot.vote.candidate) ==>
-           !Beats(e.input.ballot, BallotOf(t)))
-    then AdoptsBetterVotes else
-    // ZAB-ELECT-7: a server changes its vote only for one that it has heard, or because its candidate can't win.
-    if !(votes && !KeepsVote(e) ==>
-           || Breaks(e, chosen) || (e.input.Told? && ExplainsVote(e.input.ballot, s, t))
-           || (e.input.Told? && e.input.peer == chosen && e.input.ballot.standing.Joining?))
-    then ChangesVoteForAReason else
-    // ZAB-ELECT-5: a server follows only a server that has said that it leads, and in that server's round.
-    if !(s.role.Elects? && t.role.Follows? ==>
-           Latest(e, t.vote.candidate).standing.Leading? && Latest(e, t.vote.candidate).round == t.round)
-    then FollowsOnlyLeaders else
-    // ZAB-ELECT-1: a server's history stays as it has voted until it has answered NEWEPOCH.
-    if !(s.role.Elects? || (s.role.Follows? && s.stage < 3) ==> t.own == s.own) then KeepsItsHistory else
-    Allowed
-  }
-
-  predicate IsUndisturbed(e: Step) {
-    Stays(e, Elects) && KeepsVote(e) && !e.input.Connected? && !e.input.Disconnected? && !e.input.Started?
+  predicate MayLoseAVote(e: Step) {
+    || e.input.Disconnected? || e.input.Started? || e.before.changing
+    || (e.input.Told? && e.input.peer in e.before.voters && !Supports(e.input.ballot, e.before))
   }
 
   function JudgeWait(e: Step): Guard {
     var s, t := e.before, e.after;
-    // ZAB-ELECT-10: a leader that steps down backs off, and sets the alarm that ends its backoff.
-    if !(s.bounded && s.role.Leads? && !t.role.Leads? ==> t.backsOff && Backoff in e.armed) then BacksOff else
-    // ZAB-ELECT-10: a server backs off until that alarm fires.
-    if !(s.backsOff && !t.backsOff ==> e.input == Fired(Backoff)) then KeepsBackingOff else
-    // ZAB-ELECT-10: a server that backs off begins to lead only at the end of its wait, and sets that alarm again.
-    if !(s.role.Elects? && t.role.Leads? && t.backsOff ==>
-           IsHoldingBack(s) && e.input == Fired(Settles) && KeepsVote(e) && Backoff in e.armed)
-    then LeadsAfterItsWait else
-    // ZAB-ELECT-10: a server that backs off begins its wait again when its vote or its links change.
-    if !(IsHoldingBack(t) && Settles !in e.armed ==> IsHoldingBack(s) && IsUndisturbed(e)) then RestartsItsWait else
-    // ZAB-ELECT-5: a candidate sets the alarm when it begins its last wait, and doesn't prolong that wait.
-    if !(t.role.Elects? && t.settling ==>
-           if s.role.Elects? && s.settling && e.input != Fired(Settles) && !e.input.Started?
-           then Settles in e.armed ==> !(IsUndisturbed(e) && IsFit(s)) else Settles in e.armed)
-    then SetsTheWait else
-    // ZAB-ELECT-5: a candidate that still has a quorum at the end of its wait leads.
-    if !(e.input == Fired(Settles) && IsCandidate(s) && IsFit(s) && s.settling && IsQuorum(s, Voters) ==> t.role.Leads?)
-    then EndsTheWait else
+    // ZAB-ELECT-10: a leader that steps down backs off.
+    if !(s.role.Leads? && !t.role.Leads? ==> t.backsOff) then BacksOff else
+    // ZAB-ELECT-10: a server backs off until it wins, or has followed one leader for initLimit.
+    if !(s.backsOff && !t.backsOff ==> Wins(e) || (s.stage == 6 && e.input == Fired(Synchronization)))
+    then KeepsBackingOff else
+    // ZAB-ELECT-10: a server that backs off begins to lead only at the end of its wait.
+    if !(Wins(e) && s.backsOff ==> IsWaiting(s) && e.input == Fired(Settles)) then LeadsAfterItsWait else
+    // ZAB-ELECT-5: a candidate sets the alarm when it begins its wait, and whenever it counts on a new vote.
+    if !(IsWaiting(t) && Settles !in e.armed ==>
+           && IsWaiting(s) && !e.input.Started?
+           && forall p | 0 <= p < |t.peers| :: IsIn(t, Steady, p) ==> IsIn(s, Steady, p))
+    then RestartsItsWait else
+    // ZAB-ELECT-5: a candidate prolongs its wait only if it loses a vote.
+    if !(IsWaiting(s) && IsWaiting(t) && Settles in e.armed ==> MayLoseAVote(e)) then KeepsItsWait else
+    // ZAB-ELECT-5: a candidate leads at the end of its wait.
+    if !(IsWaiting(s) && e.input == Fired(Settles) ==> t.role.Leads?) then EndsTheWait else
     Allowed
   }
 
@@ -350,13 +348,22 @@ module Failover {
     s.(peers := s.peers[input.peer := known])
   }
 
+  // A copy may not help if this follower didn't vote for the leader, or has refused although nobody is ahead.
+  predicate Dissents(s: Server, p: nat) {
+    var it := PeerOf(s, p);
+    p in s.voters && it.stage > 0 && (!Supports(it.ballot, s) || (it.refused && !IsAhead(s.recent, s.vote)))
+  }
+
   predicate MayStepDown(s: Server, input: Input) {
     match input
     case Told(_, _) => !IsQuorum(WithNews(s, input), Backers)
-    case Disconnected(_) => !IsQuorum(WithNews(s, input), Backers) || s.refused
+    case Disconnected(_) => !IsQuorum(WithNews(s, input), Backers) || IsRefused(s)
     case Received(p, CEpoch(accepted, _)) => PeerOf(s, p).stage == 0 && s.stage > 0 && accepted > s.epoch
     case Received(p, AckEpoch(promised, history)) =>
-      PeerOf(s, p).stage == 2 && (IsAhead(history, s.vote) || (s.stage == 1 && (!promised || s.refused)))
+      && PeerOf(s, p).stage == 2
+      && if s.stage > 1 then history.epoch >= s.epoch && IsAhead(history, s.own)
+         else (!promised && p in s.voters) || exists q | 0 <= q < |s.peers| :: Dissents(s, q)
+    case Received(p, Copy(isLast)) => isLast && CopiesFrom(s, p)
     case Fired(alarm) => alarm == TimeoutOf(s) && !(alarm.QuorumCheck? && IsQuorum(s, Alive))
     case Overdue => true
     case _ => false
@@ -368,21 +375,24 @@ module Failover {
 
   function JudgeTerm(e: Step): Guard {
     var s, t := e.before, e.after;
-    // ZAB-BEAT-5: a server changes its leader only through an election, and never goes back a stage.
-    if !(!s.role.Elects? && !t.role.Elects? ==> t.role == s.role && KeepsVote(e) && s.stage <= t.stage)
+    // ZAB-BEAT-5: within a role, a server keeps its vote and never goes back a stage.
+    if !(!s.role.Elects? && (!Leaves(e) || Stays(e, Leads)) ==> t.vote == s.vote && s.stage <= t.stage)
     then KeepsItsRole else
+    // ZAB-ELECT-6: a server follows only a server that has said that it leads.
+    if !(t.role.Follows? && !IsFollower(s, t.vote.candidate) ==> Latest(e, t.vote.candidate).standing.Leading?)
+    then FollowsOnlyLeaders else
+    // ZAB-ELECT-1: unless a server leads, its history changes only by what it gets after it has answered NEWEPOCH.
+    if !(s.role.Leads? || (s.stage >= 3 && e.input.Received? && IsHistory(e.input.message)) || t.own == s.own)
+    then KeepsItsHistory else
     // ZAB-BEAT-3: a leader steps down only for want of a quorum, for a follower's later past, or for its own trouble.
-    if !(s.role.Leads? && t.role.Elects? ==> s.spent || MayStepDown(s, e.input)) then LeaderStays else
-    // ZAB-DISC-9: a leader counts each promise that it gets.
-    if !(t.refused ==> s.refused || (e.input.Received? && e.input.message.AckEpoch? && !e.input.message.promised))
-    then CountsPromises else
+    if !(s.role.Leads? && !t.role.Leads? ==> s.spent || s.changing || MayStepDown(s, e.input)) then LeaderStays else
     // ZAB-BEAT-2: a follower leaves only if its leader resigns, their link breaks, its time is up, or its disk hangs.
-    if !(s.role.Follows? && t.role.Elects? ==>
+    if !(s.role.Follows? && Leaves(e) ==>
            || HearsResignation(e) || e.input == Disconnected(s.vote.candidate)
            || e.input == Fired(TimeoutOf(s)) || e.input.Overdue?)
     then FollowerStays else
-    // ZAB-ELECT-8: a follower leaves a server that says that it no longer leads.
-    if !(HearsResignation(e) ==> t.role.Elects?) then LeavesAFormerLeader else
+    // ZAB-ELECT-6: a follower leaves a server that says that it no longer leads.
+    if !(HearsResignation(e) ==> Leaves(e)) then LeavesAFormerLeader else
     Allowed
   }
 
@@ -408,7 +418,7 @@ module Failover {
                      else if Gets(e, p, was + 1) then was < now <= was + 2 else now == was)
     then FollowerMovesOn else
     // ZAB-DISC-2: a leader handles a follower's next message, and moves it on only by that or by answering.
-    if !(t.role.Leads? ==> if IsOdd(had) then had <= has <= had + 1
+    if !(t.role.Leads? ==> if IsOdd(had) then had <= has <= had + 1 else if had == 2 && s.copies then has == had
                            else if s.role.Leads? && Gets(e, p, had + 1) then had < has <= had + 2 else has == had)
     then LeaderMovesOn else
     // ZAB-SYNC-3: a server sends the message of each stage that it reaches, and no other of the six.
@@ -420,13 +430,13 @@ module Failover {
 
   predicate IsHonest(e: Step, m: Message) {
     match m
-    case CEpoch(accepted, counts) => accepted == e.after.epoch && counts == e.after.hasVote
+    case CEpoch(accepted, counts) => accepted == e.after.epoch >= e.after.own.epoch && counts == e.after.hasVote
     case AckEpoch(promised, history) =>
       var s := e.before;
       var isOld := s.stage == 1 && Gets(e, s.vote.candidate, 2) && e.input.message.epoch <= s.epoch;
-      !IsAhead(history, e.after.own) && (promised || isOld || !e.after.hasVote)
+      IsLevel(history, e.after.own) && (promised || isOld || !e.after.hasVote)
     case NewEpoch(epoch) => epoch == e.after.epoch
-    case _ => true
+    case _ => IsHistory(m) ==> Synchronizes(e.after)
   }
 
   function JudgeEpochs(e: Step, p: nat): Guard {
@@ -434,11 +444,11 @@ module Failover {
     var joins := Gets(e, p, 1) && was.stage == 0 && it.stage > 0;
     var acks := e.input.Received? && e.input.peer == p && e.input.message.Ack? && was.stage >= 5;
     if !it.linked then Allowed else
-    // ZAB-ELECT-10: a leader that backs off chooses its epoch only when all its voters have joined.
-    if !(t.role.Leads? && t.backsOff && t.stage > 0 && !(s.role.Leads? && s.stage > 0) && Supports(Latest(e, p), t) ==>
-           it.stage > 0)
-    then AwaitsItsVoters else
-    // ZAB-DISC-5: a follower reports its epoch, its vote and its history as they are, and promises a later epoch.
+    // ZAB-ELECT-10: a leader that has backed off chooses its epoch only when all peers have joined, or after a wait.
+    if !(t.role.Leads? && it.stage == 0 && (if Wins(e) then s.backsOff else s.settling && e.input != Fired(Settles)) ==>
+           t.stage == 0 && t.settling && (Wins(e) ==> Settles in e.armed))
+    then AwaitsItsPeers else
+    // ZAB-DISC-5: a server reports its past as it is, promises a later epoch, and imposes no history in discovery.
     if !((forall m | m in OutputTo(e, p).sent :: IsHonest(e, m))
          && (StageUnder(s, p) == 1 == StageUnder(t, p) ==> t.epoch == s.epoch))
     then ReportsItsPast else
@@ -454,7 +464,35 @@ module Failover {
     Allowed
   }
 
+  // ---- How a leader catches up
+
+  function JudgeCatchUp(e: Step, p: nat): Guard {
+    var s, t, was, it, sent := e.before, e.after, PeerOf(e.before, p), PeerOf(e.after, p), OutputTo(e, p).sent;
+    var promises := was.stage == 2 && it.stage == 3 && Gets(e, p, 3) && e.input.message.promised;
+    // ZAB-DISC-7: a leader counts each promise of a follower that isn't ahead of it.
+    if !(it.refused && !was.refused ==> was.stage == 2 && (promises ==> IsAhead(e.input.message.history, s.vote)))
+    then CountsPromises else
+    // ZAB-DISC-10: a new leader remembers the most recent of the followers that have promised.
+    if !(Stays(e, Leads) && t.stage == 1 && !e.input.Disconnected? ==>
+           !IsAhead(s.recent, t.recent) && (promises ==> !IsAhead(e.input.message.history, t.recent)))
+    then NotesTheMostRecent else
+    // ZAB-DISC-9: a leader gives up its epoch only once a quorum has answered, and too few can still promise.
+    if !(t.copies && !s.copies && !t.changing ==> IsQuorum(t, AtStage(3)) && !IsQuorum(t, Willing))
+    then CopiesForAReason else
+    // ZAB-DISC-10: a leader that gives up its epoch asks its most recent follower for its history.
+    if !(CopiesFrom(t, p) && !s.copies ==> Fetch in sent) then AsksForHistory else
+    // ZAB-DISC-10: a follower sends its whole history to a leader that asks for it.
+    if !(StageUnder(s, p) == 3 && e.input == Received(p, Fetch) ==> Copy(true) in sent) then SendsItsHistory else
+    // ZAB-DISC-11: a leader copies until it has that history, and then steps down.
+    if !(CopiesFrom(s, p) ==> if e.input == Received(p, Copy(true)) then !t.role.Leads? && IsLevel(t.own, s.recent)
+                              else t.role.Leads? ==> t.copies && t.recent == s.recent)
+    then FinishesTheCopy else
+    Allowed
+  }
+
   // ---- Disks and timers
+
+  predicate IsSpare(s: Server) { |s.voters| > 2 && !s.changing }
 
   function JudgeDisk(e: Step): Guard {
     var s, t := e.before, e.after;
@@ -466,8 +504,7 @@ module Failover {
     // ZAB-STALL-1: a server keeps its vote, and is stalled only from an overdue write until a write finishes.
     if !((s.hasVote ==> t.hasVote) && (t.stalled ==> hangs)) then Recovers else
     // ZAB-STALL-2: a server whose disk hangs takes no new role, and at the second warning gives up one that it has.
-    if !(hangs ==>
-           t.stalled && (s.role.Elects? || (s.stalled && e.input.Overdue? && |s.peers| > 2) ==> t.role.Elects?))
+    if !(hangs ==> t.stalled && (s.role.Elects? || (s.stalled && e.input.Overdue? && IsSpare(s)) ==> t.role.Elects?))
     then Withdraws else
     Allowed
   }
@@ -477,7 +514,7 @@ module Failover {
     && !(e.input.Told? && e.input.peer == e.before.vote.candidate)
   }
 
-  predicate IsNewTimeout(e: Step) { e.before.role.Elects? || TimeoutOf(e.after) != TimeoutOf(e.before) }
+  predicate IsNewTimeout(e: Step) { e.before.role.Elects? || Leaves(e) || TimeoutOf(e.after) != TimeoutOf(e.before) }
 
   function JudgeTimers(e: Step): Guard {
     var s, t, ticks := e.before, e.after, if e.input == Fired(Resend) then 1 else 0;
@@ -488,7 +525,7 @@ module Failover {
     // ZAB-ELECT-7: a server counts only the repeated votes that its candidate has left unanswered.
     if !(t.role.Elects? ==> t.silence <= if HearsNothing(e) then s.silence + ticks else 0) then CountsSilence else
     // ZAB-ELECT-7: a server counts each such vote, and gives up a candidate that has left too many unanswered.
-    if !(HearsNothing(e) && KeepsVote(e) && !IsCandidate(s) && s.patience > 0 ==>
+    if !(HearsNothing(e) && s.vote.candidate != s.self && s.patience > 0 ==>
            t.silence == s.silence + ticks <= s.patience && (Resend in e.armed ==> ticks == 1))
     then DropsSilentCandidate else
     // ZAB-BEAT-4: a leader or follower sets the timeout of each phase, and a follower sets it again at each ping.
@@ -500,8 +537,7 @@ module Failover {
            || if t.role.Follows? then IsFrom(e.input, t.vote.candidate) else e.input == Fired(TimeoutOf(t)))
     then PostponesForAReason else
     // ZAB-BEAT-3: a server gives up its role at its timeout, unless it leads and has heard from a quorum.
-    if !(!s.role.Elects? && e.input == Fired(TimeoutOf(s)) ==>
-           t.role.Elects? || (IsEstablished(s) && IsQuorum(s, Alive)))
+    if !(!s.role.Elects? && e.input == Fired(TimeoutOf(s)) ==> Leaves(e) || (IsEstablished(s) && IsQuorum(s, Alive)))
     then GivesUp else
     // ZAB-BEAT-2: an established leader always has the alarm for its pings set.
     if !(IsEstablished(t) && (!IsEstablished(s) || e.input == Fired(Heartbeat)) ==> Heartbeat in e.armed)
@@ -513,7 +549,8 @@ module Failover {
     var s, t, was, it := e.before, e.after, PeerOf(e.before, p), PeerOf(e.after, p);
     var checks := IsEstablished(s) && QuorumCheck in e.armed;
     // ZAB-BEAT-2: a leader pings all its followers whenever it sets that alarm again.
-    if !(IsEstablished(s) && Heartbeat in e.armed && it.stage > 0 ==> Ping in OutputTo(e, p).sent) then Pings else
+    if !(IsEstablished(s) && Heartbeat in e.armed && it.stage > 0 && !s.changing ==> Ping in OutputTo(e, p).sent)
+    then Pings else
     // ZAB-BEAT-2: a follower answers its leader's ping.
     if !(IsFollower(s, p) && e.input == Received(p, Ping) ==> Pong in OutputTo(e, p).sent) then AnswersPings else
     // ZAB-BEAT-3: a leader counts a follower as alive from its joining or its answer until the next check.
@@ -528,7 +565,7 @@ module Failover {
 
   function JudgeBroadcast(e: Step, p: nat): Guard {
     var s, t, was, it, sent := e.before, e.after, PeerOf(e.before, p), PeerOf(e.after, p), OutputTo(e, p).sent;
-    var leads, follows := IsEstablished(s) && t.role.Leads?, IsFollower(s, p) && t.role.Follows?;
+    var leads, follows := IsEstablished(s) && t.role.Leads?, IsFollower(s, p) && IsFollower(t, p);
     var gets := e.input.Received? && e.input.peer == p;
     // ZAB-BCAST-1: an established leader writes a new transaction, and sends it to each follower that has its history.
     if !(leads && e.input.Proposed? ==>
@@ -563,12 +600,41 @@ module Failover {
   function First(a: Guard, b: Guard, c: Guard): Guard { if !a.Allowed? then a else if !b.Allowed? then b else c }
 
   function JudgeServer(e: Step): Guard {
-    First(First(JudgeTerm(e), JudgeVote(e), JudgeWait(e)), First(JudgeDisk(e), JudgeTimers(e), JudgeElector(e.after)),
+    var choice := if e.after.role.Elects? || Wins(e) then JudgeChoice(e.after) else Allowed;
+    First(First(JudgeTerm(e), choice, JudgeWait(e)), First(JudgeDisk(e), JudgeTimers(e), JudgeElector(e.after)),
           JudgeRole(e.after))
   }
 
   function JudgePeer(e: Step, p: nat): Guard {
     First(First(JudgeLink(e, p), JudgeBallots(e, p), JudgeJoining(e, p)),
-          First(JudgeEpochs(e, p), JudgeHeartbeats(e, p), JudgeBroadcast(e, p)), JudgeEntry(e.after, p))
+          First(JudgeEpochs(e, p), JudgeHeartbeats(e, p), JudgeBroadcast(e, p)),
+          First(JudgeCatchUp(e, p), JudgeEntry(e.after, p), Allowed))
+  }
+
+  // ---- The settings for which failover is proved to end
+
+  // In any unit of time, such as microseconds.
+  datatype Times = Times(
+    message: nat,      // A message arrives in less than this. So does the news of a closed link, and a due alarm.
+    write: nat,        // A write reaches the disk in less than this.
+    reopen: nat,       // A server has a working link back in less than this.
+    resend: nat, settle: nat, heartbeat: nat,
+    init: nat,         // initLimit
+    sync: nat)         // syncLimit
+
+  function Product(n: nat, x: nat): nat { if n == 0 then 0 else Product(n - 1, x) + x }
+
+  // The time for one undisturbed election, with the synchronization after it.
+  function Attempt(t: Times): nat { t.reopen + t.settle + 22 * t.message + 10 * t.write }
+
+  // The time for all attempts that a failover can need. The servers include the voters.
+  function AllAttempts(t: Times, voters: nat, servers: nat): nat { Product(voters + servers + 1, 2 * Attempt(t)) }
+
+  predicate AreRoomy(t: Times, patience: nat, voters: nat, servers: nat) {
+    && t.message > 0 && t.write > 0 && t.reopen > 0
+    && t.reopen + 9 * t.message < t.settle
+    && t.heartbeat + 3 * t.message < t.sync && t.resend + 5 * t.message + t.write <= t.sync
+    && Attempt(t) <= t.sync <= Product(patience, t.resend)
+    && AllAttempts(t, voters, servers) <= t.init
   }
 }

@@ -16,7 +16,7 @@ internal static class FailoverJudge
 
     public static Refusal? Refuses(Peer core, NodeState before, Input input, Step<NodeState, Effect> step)
     {
-        if (!Judges(core.Settings, before, input, step.State)) return null;
+        if (!Judges(core.Settings, before, input)) return null;
         if (input is Connected again && before.Connected.Contains(again.Peer))
         {
             // A link that replaces an open one is two events for the model.
@@ -26,62 +26,48 @@ internal static class FailoverJudge
                     : Refuses(core, closed.State, input, core.Take(closed.State, input)));
         }
 
-        var view = Views.GetValue(core, peer => new(peer.Settings));
+        var known = Views.GetValue(core, peer => new(peer, [peer.Settings.Self]));
+        var view = known.Including(before).Including(step.State);
+        if (view != known) Views.AddOrUpdate(core, view);
         var taken = new M.Step(view.Of(before), InputOf(view, before, input), view.Of(step.State),
-            OutputsOf(view, step.Effects), ArmedBy(step), WrittenBy(step.Effects));
+            OutputsOf(view, before, step.Effects), ArmedBy(step.Effects), WrittenBy(step.Effects));
         if (JudgeServer(taken) is { is_Allowed: false } duty) return Guards.Describe(duty);
-        for (var p = 0; p < view.Voters.Length; p++)
+        for (var p = 0; p < view.Servers.Length; p++)
             if (JudgePeer(taken, p) is { is_Allowed: false } owed)
-                return Guards.Describe(owed) with { What = $"what it does about server {view.Voters[p]}" };
+                return Guards.Describe(owed) with { What = $"what it does about server {view.Servers[p]}" };
         return null;
     }
 
-    /// <summary>The model has only voters.</summary>
-    private static bool HasDuties(PeerSettings settings) => settings.Members.Contains(settings.Self);
-
-    /// <summary>The model's voters never change. So it judges a server only while that server knows of no other
-    /// members, and has no link to a server that might become one.</summary>
-    private static bool MeetsOtherMembers(PeerSettings settings, NodeState before, Input input, NodeState after)
+    /// <summary>Whether the model has duties for this step. It knows no second ensemble (ZAB-RECONF-8). And a server
+    /// must refuse a history that lacks what it has applied, which happens after a quorum has lost its data.</summary>
+    public static bool Judges(PeerSettings settings, NodeState s, Input input) => input switch
     {
-        return !IsAmongVoters(before) || !IsAmongVoters(after) || before.FixedPeers != after.FixedPeers
-            || input is Proposed { Txn.Members: not null }
-            || (input is Received { Message: Notification m } && Differs(m));
-
-        bool IsAmongVoters(NodeState s) => s.Durable is { Founders: null, History.Members: null }
-            && s.Connected.All(settings.Members.Contains) && !s.Ballots.Values.Any(Differs);
-
-        bool Differs(Notification ballot) =>
-            ballot.Members is { } theirs && (theirs.At != Zxid.Zero || !theirs.Voters.SetEquals(settings.Members));
-    }
-
-    /// <summary>Any server that doesn't back off can begin its next round's term in the step that ends one. And a
-    /// follower must refuse a leader that lacks what it has applied, which happens after a quorum has lost its data.
-    /// </summary>
-    private static bool IsOutsideTheModel(NodeState before, Input input, NodeState after) => input switch
-    {
-        Received { Message: Notification m } => before.Leading is not null && after.Leading is not null
-            && m.Round > before.Round && after.Round >= m.Round && !after.IsBackingOff,
-        Received { Message: Trunc m } => m.To < before.Delivered,
-        Received { Message: Snap m } => m.Zxid < before.Delivered,
-        _ => false,
+        Received { Message: Notification { Members: { } theirs } } =>
+            theirs.Founders.SetEquals(s.Durable.History.Members?.Founders ?? s.Durable.Founders ?? settings.Members),
+        Received { Message: Trunc m } => m.To >= s.Delivered,
+        Received { Message: Snap m } => m.Zxid >= (s.Leading is null ? s.Delivered : s.LastZxid),
+        _ => input is not AlarmFired { Alarm: Alarm.Backoff },
     };
 
-    /// <summary>Whether the model has duties for this step.</summary>
-    public static bool Judges(PeerSettings settings, NodeState before, Input input, NodeState after) =>
-        HasDuties(settings) && !IsOutsideTheModel(before, input, after)
-        && !MeetsOtherMembers(settings, before, input, after);
+    /// <summary>Whether the theorem FailoverEnds holds for these settings, if a message, a write and the reopening of
+    /// a link take less than the given milliseconds.</summary>
+    public static bool Covers(AlarmTimes alarms, int voters, int observers, int message, int write, int reopen) =>
+        AreRoomy(
+            new M.Times(message, write, reopen, alarms.Of(Alarm.ElectionResend), alarms.Of(Alarm.ElectionSettles),
+                alarms.Of(Alarm.Heartbeat), alarms.Of(Alarm.Discovery), alarms.Of(Alarm.LeaderSilent)),
+            alarms.MaxUnansweredVotes, voters, voters + observers);
 
     private static M._IInput InputOf(FailoverView view, NodeState s, Input input) => input switch
     {
-        Received r when !view.IsVoter(r.From) || !s.Connected.Contains(r.From) => new M.Input_Other(),
+        Received r when !s.Connected.Contains(r.From) => new M.Input_Other(),
         Received { Message: Notification m } r => new M.Input_Told(view.NumberOf(r.From), view.BallotOf(m)),
-        Received r => new M.Input_Received(view.NumberOf(r.From), MessageOf(r.Message)),
+        Received { Message: AckEpoch } when s.Following is { HasSentHistory: true } => new M.Input_Other(),
+        Received r => new M.Input_Received(view.NumberOf(r.From), MessageOf(r.Message, s.Leading is not null)),
         Persisted p => new M.Input_Persisted(p.Count, LastAppended(s.Outstanding.Writes, p.Count)),
-        Proposed => new M.Input_Proposed(),
-        AlarmFired a => new M.Input_Fired(AlarmOf(a.Alarm, s)),
-        Connected c when view.IsVoter(c.Peer) && c.Peer != view.Self => new M.Input_Connected(view.NumberOf(c.Peer)),
-        Disconnected d when view.IsVoter(d.Peer) && s.Connected.Contains(d.Peer) =>
-            new M.Input_Disconnected(view.NumberOf(d.Peer)),
+        Proposed { Txn.Members: null } => new M.Input_Proposed(),
+        AlarmFired a => new M.Input_Fired(AlarmOf(a.Alarm)),
+        Connected c when c.Peer != view.Self => new M.Input_Connected(view.NumberOf(c.Peer)),
+        Disconnected d when s.Connected.Contains(d.Peer) => new M.Input_Disconnected(view.NumberOf(d.Peer)),
         Started => new M.Input_Started(),
         WriteOverdue => new M.Input_Overdue(),
         _ => new M.Input_Other(),
@@ -94,33 +80,37 @@ internal static class FailoverJudge
         return 0;
     }
 
-    private static Dafny.ISequence<M._IOutput> OutputsOf(FailoverView view, ImmutableArray<Effect> effects)
+    private static Dafny.ISequence<M._IOutput> OutputsOf(FailoverView view, NodeState s, ImmutableArray<Effect> effects)
     {
-        var outputs = new M._IOutput[view.Voters.Length];
+        var outputs = new M._IOutput[view.Servers.Length];
         for (var p = 0; p < outputs.Length; p++)
         {
             (List<M._IBallot>? told, List<M._IMessage>? sent) = (null, null);
-            var (closes, peer) = (false, view.Voters[p]);
+            var (closes, peer) = (false, view.Servers[p]);
             foreach (var effect in effects)
             {
                 if (effect is Disconnect closed) closes |= closed.Peer == peer;
+                else if (effect is SendSnapshot snap && snap.To == peer) (sent ??= []).Add(DataOf(s.Leading is null));
                 else if (effect is not Send send || send.To != peer) continue;
                 else if (send.Message is Notification vote) (told ??= []).Add(view.BallotOf(vote));
-                else (sent ??= []).Add(MessageOf(send.Message));
+                else (sent ??= []).Add(MessageOf(send.Message, s.Leading is null));
             }
             outputs[p] = new M.Output(Row(told?.ToArray() ?? []), Row(sent?.ToArray() ?? []), closes);
         }
         return Row(outputs);
     }
 
-    private static Dafny.ISequence<M._IAlarm> ArmedBy(Step<NodeState, Effect> step) =>
-        Row([.. step.Effects.OfType<SetAlarm>().Select(set => AlarmOf(set.Alarm, step.State))]);
+    private static Dafny.ISequence<M._IAlarm> ArmedBy(ImmutableArray<Effect> effects) =>
+        Row([.. effects.OfType<SetAlarm>().Select(set => AlarmOf(set.Alarm))]);
 
     private static Dafny.ISequence<long> WrittenBy(ImmutableArray<Effect> effects) =>
         Row([.. effects.OfType<Persist>().Select(persist => (persist.Write as Append)?.Zxid.Value ?? 0)]);
 
-    private static M._IMessage MessageOf(Message message) => message switch
+    /// <summary>A leader catches up with the messages of synchronization, which then go the other way.</summary>
+    private static M._IMessage MessageOf(Message message, bool isToLeader) => message switch
     {
+        Propose or NewLeader when isToLeader => new M.Message_Copy(isLast: message is NewLeader),
+        AckEpoch when !isToLeader => new M.Message_Fetch(),
         Propose m => new M.Message_Propose(m.Zxid.Value),
         Ack m => new M.Message_Ack(m.Zxid.Value),
         Commit m => new M.Message_Commit(m.Zxid.Value),
@@ -132,19 +122,19 @@ internal static class FailoverJudge
         NewLeader => new M.Message_NewLeader(),
         AckNewLeader => new M.Message_AckNewLeader(),
         UpToDate => new M.Message_UpToDate(),
-        _ => new M.Message_Data(),
+        _ => DataOf(isToLeader),
     };
 
-    /// <summary>The model has a timer each for the quorum check and the backoff, which share one in the core.</summary>
-    private static M._IAlarm AlarmOf(Alarm alarm, NodeState s) => alarm switch
+    private static M._IMessage DataOf(bool isToLeader) => isToLeader ? new M.Message_Copy(false) : new M.Message_Data();
+
+    private static M._IAlarm AlarmOf(Alarm alarm) => alarm switch
     {
         Alarm.ElectionResend => new M.Alarm_Resend(),
         Alarm.ElectionSettles => new M.Alarm_Settles(),
         Alarm.Discovery => new M.Alarm_Discovery(),
         Alarm.Synchronization => new M.Alarm_Synchronization(),
         Alarm.Heartbeat => new M.Alarm_Heartbeat(),
-        Alarm.QuorumCheck when s.IsEstablished => new M.Alarm_QuorumCheck(),
-        Alarm.LeaderSilent => new M.Alarm_LeaderSilent(),
-        _ => new M.Alarm_Backoff(),
+        Alarm.QuorumCheck => new M.Alarm_QuorumCheck(),
+        _ => new M.Alarm_LeaderSilent(),
     };
 }

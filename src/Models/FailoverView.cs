@@ -1,10 +1,11 @@
+using System.Numerics;
 using Reference.Zab;
 using M = Reference.Models.Compiled.Failover;
 
 namespace Reference.Models;
 
 /// <summary>Converts a ZAB server's state into a state of the model in spec/proofs/Failover.dfy.</summary>
-internal sealed class FailoverView(PeerSettings settings)
+internal sealed class FailoverView(Peer core, ImmutableSortedSet<NodeId> servers)
 {
     private static readonly M._IStanding[] Standings =
         [new M.Standing_Looking(), new M.Standing_Following(), new M.Standing_Leading(), new M.Standing_Joining()];
@@ -15,20 +16,26 @@ internal sealed class FailoverView(PeerSettings settings)
     /// <summary>Most steps begin in the state that the last step ended in. Threads may race for this.</summary>
     private Tuple<NodeState, M._IServer>? _last;
 
-    /// <summary>The model knows a voter by its index here.</summary>
-    public NodeId[] Voters { get; } = [.. settings.Members];
+    private Tuple<ImmutableSortedSet<NodeId>, Dafny.ISet<BigInteger>>? _voters;
 
-    public NodeId Self => settings.Self;
+    /// <summary>The model knows a server by its index here.</summary>
+    public NodeId[] Servers { get; } = [.. servers];
+
+    public NodeId Self => core.Settings.Self;
 
     public static Dafny.ISequence<T> Row<T>(T[] items) =>
         items.Length == 0 ? Dafny.Sequence<T>.Empty : Dafny.Sequence<T>.FromArray(items);
 
-    public bool IsVoter(NodeId id) => NumberOf(id) < Voters.Length;
+    /// <summary>Returns a view that also has the voters and the peers of this state.</summary>
+    public FailoverView Including(NodeState s) =>
+        core.MembersOf(s).Voters is var voters && servers.IsSupersetOf(voters) && servers.IsSupersetOf(s.Connected)
+            ? this
+            : new(core, servers.Union(voters).Union(s.Connected));
 
-    /// <summary>Any server that isn't a voter gets the number after the last voter's.</summary>
-    public int NumberOf(NodeId id) => Array.IndexOf(Voters, id) is >= 0 and var number ? number : Voters.Length;
+    /// <summary>A server that is known only from a peer's vote gets the number after the last.</summary>
+    public int NumberOf(NodeId id) => Array.IndexOf(Servers, id) is >= 0 and var number ? number : Servers.Length;
 
-    public M._IBallot BallotOf(Notification m) => new M.Ballot(Standings[(int)m.Standing], m.Round, VoteOf(m.Vote));
+    public M._IBallot BallotOf(Notification m) => new M.Ballot(Standings[(int)m.Standing], VoteOf(m.Vote));
 
     public M._IServer Of(NodeState s) =>
         (_last is { } last && ReferenceEquals(last.Item1, s) ? last : _last = new(s, Convert(s))).Item2;
@@ -53,32 +60,49 @@ internal sealed class FailoverView(PeerSettings settings)
 
     private M.Vote VoteOf(Vote vote) => new(vote.CurrentEpoch, vote.LastZxid.Value, NumberOf(vote.Candidate));
 
-    /// <remarks>In the model only an alarm ends a backoff, so an established leader keeps it. There it has no effect.
-    /// </remarks>
+    private Dafny.ISet<BigInteger> NumbersOf(ImmutableSortedSet<NodeId> voters) =>
+        (_voters is { } last && ReferenceEquals(last.Item1, voters) ? last : _voters =
+            new(voters, Dafny.Set<BigInteger>.FromCollection(voters.Select(id => (BigInteger)NumberOf(id))))).Item2;
+
+    /// <summary>Whether a server that isn't a voter acts as one, because of a reconfig (ZAB-RECONF-6 and 7).</summary>
+    private bool StandsIn(NodeState s, MemberConfig members) => !members.Voters.Contains(Self)
+        && ((members.Former.Contains(Self) && (members.IsJoint || s.Committed < members.At || s.Leading is not null))
+            || (s.Phase == Phase.Election
+                && s.Ballots.GetValueOrDefault(s.Vote.Candidate)?.Members?.Counts(Self) == true));
+
+    /// <summary>A leader's members are in doubt if it has yet to commit them, or has only just copied them.</summary>
+    private bool IsChanging(NodeState s, MemberConfig members) =>
+        members.IsJoint || StandsIn(s, members) || s.Durable.HasVote != s.HasVote
+        || (s.Leading is not null && members.At > (s.IsEstablished ? s.Committed : s.Vote.LastZxid));
+
     private M.Server Convert(NodeState s)
     {
-        var peers = new M._IPeer[Voters.Length];
-        for (var p = 0; p < peers.Length; p++) peers[p] = PeerOf(s, Voters[p]);
-        return new(NumberOf(Self), bounded: true, settings.MaxUnansweredVotes, Row(peers),
-            s.Leading is not null ? Leads : s.Following is not null ? Follows : Elects, StageOf(s),
-            s.Round, VoteOf(s.Vote), own: VoteOf(new(Self, s.Durable.CurrentEpoch, s.LastZxid)),
-            s.UnansweredVotes, s.Settling, backsOff: s.IsBackingOff || s.IsEstablished, s.HasVote, s.IsStalled,
+        var (members, peers) = (core.MembersOf(s), new M._IPeer[Servers.Length]);
+        for (var p = 0; p < peers.Length; p++) peers[p] = PeerOf(s, Servers[p]);
+        return new(NumberOf(Self), NumbersOf(members.Voters), IsChanging(s, members),
+            observes: !members.Voters.Contains(Self) && !StandsIn(s, members), core.Settings.MaxUnansweredVotes,
+            Row(peers), s.Leading is not null ? Leads : s.Following is not null ? Follows : Elects, StageOf(s),
+            VoteOf(s.Vote), own: VoteOf(new(Self, s.Durable.CurrentEpoch, s.LastZxid)),
+            s.UnansweredVotes, s.Settling, s.IsBackingOff, s.HasVote, s.IsStalled,
             s.Outstanding.Writes.Count, AwaitedBy(s),
             epoch: s.Leading is { Epoch: 0 } choosing ? choosing.MaxAccepted + 1
                 : s.Leading?.Epoch ?? s.Durable.AcceptedEpoch,
-            refused: s is { Phase: Phase.Discovery, Leading: { } asking } && asking.Learners.Any(
-                l => l is { Stage: LearnerStage.Promised, HasVote: true } && !asking.Promises.Contains(l.Id)),
-            spent: s.LastZxid.Epoch == s.Epoch && s.LastZxid.Counter >= settings.LastCounter,
+            recent: VoteOf(s.Leading?.MostRecent ?? s.Vote), copies: s.Leading?.CatchUp is not null,
+            spent: s.LastZxid.Epoch == s.Epoch && s.LastZxid.Counter >= core.Settings.LastCounter,
             s.LastZxid.Value, s.Committed.Value);
     }
 
     private M.Peer PeerOf(NodeState s, NodeId id)
     {
         var ballot = s.Ballots.TryGetValue(id, out var told) ? BallotOf(told) : M.__default.NoBallot;
-        var linked = s.Connected.Contains(id);
+        var (linked, steady) = (s.Connected.Contains(id), s.SteadyVoters.Contains(id));
         foreach (var l in s.Leading?.Learners ?? [])
-            if (l.Id == id) return new(linked, ballot, (int)l.Stage + 1, l.HasVote, l.WasHeardFrom, l.Position.Value);
+        {
+            if (l.Id != id) continue;
+            var refused = l is { Stage: LearnerStage.Promised, HasVote: true } && !s.Leading!.Promises.Contains(id);
+            return new(linked, ballot, steady, (int)l.Stage + 1, l.HasVote, l.WasHeardFrom, refused, l.Position.Value);
+        }
         var position = id == Self ? s.Leading?.Position.Value ?? 0 : 0;
-        return new(linked, ballot, stage: 0, counts: false, alive: false, position);
+        return new(linked, ballot, steady, stage: 0, counts: false, alive: false, refused: false, position);
     }
 }

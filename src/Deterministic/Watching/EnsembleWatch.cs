@@ -80,7 +80,7 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         {
             watch.Add(server, _name, before, input, step);
             watch.Steps++;
-            if (FailoverJudge.Judges(settings, before, input, step.State)) watch.StepsWithDuties++;
+            if (FailoverJudge.Judges(settings, before, input)) watch.StepsWithDuties++;
             took((input is Received received ? received.Message : (object)input).GetType().Name);
             if (!ReferenceEquals(before.Durable.History.Members, step.State.Durable.History.Members))
                 took(nameof(MemberConfig));

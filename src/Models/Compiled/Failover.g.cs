@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Failover.dfy has the SHA-256 6C52ACDA4F3345D80657CFEF2C58ACD5F6D06478046D5FA53E35442E9EEF7575
+// Failover.dfy has the SHA-256 C5770AE6ECA6D98BF8524D4D3B1212F73510BD2D53131E8432E19226A5887A08
 namespace Reference.Models.Compiled.Failover {
 
   internal partial class __default {
@@ -15,12 +15,22 @@ namespace Reference.Models.Compiled.Failover {
     {
       return (Reference.Models.Compiled.Failover.__default.IsAhead(a, b)) || ((!(Reference.Models.Compiled.Failover.__default.IsAhead(b, a))) && (((a).dtor_candidate) > ((b).dtor_candidate)));
     }
-    public static bool Beats(Reference.Models.Compiled.Failover._IBallot a, Reference.Models.Compiled.Failover._IBallot b)
+    public static bool IsLevel(Reference.Models.Compiled.Failover._IVote a, Reference.Models.Compiled.Failover._IVote b)
     {
-      return (((a).dtor_round) > ((b).dtor_round)) || ((((a).dtor_round) == ((b).dtor_round)) && (Reference.Models.Compiled.Failover.__default.IsBetter((a).dtor_vote, (b).dtor_vote)));
+      return (((a).dtor_epoch) == ((b).dtor_epoch)) && (((a).dtor_zxid) == ((b).dtor_zxid));
+    }
+    public static bool IsBlank(Reference.Models.Compiled.Failover._IVote v) {
+      return ((v).dtor_epoch).Sign == -1;
+    }
+    public static bool Stands(Reference.Models.Compiled.Failover._IBallot b, BigInteger p)
+    {
+      return ((((b).dtor_standing).is_Looking) && ((((b).dtor_vote).dtor_candidate) == (p))) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((b).dtor_vote)));
     }
     public static bool HasNoLeader(Reference.Models.Compiled.Failover._IBallot b) {
       return (((b).dtor_standing).is_Looking) || (((b).dtor_standing).is_Joining);
+    }
+    public static bool IsHistory(Reference.Models.Compiled.Failover._IMessage m) {
+      return (((m).is_Data) || ((m).is_Propose)) || ((m).is_NewLeader);
     }
     public static BigInteger StageOf(Reference.Models.Compiled.Failover._IMessage m) {
       if ((m).is_CEpoch) {
@@ -47,7 +57,7 @@ namespace Reference.Models.Compiled.Failover {
       if ((p) < (new BigInteger(((s).dtor_peers).Count))) {
         return ((s).dtor_peers).Select(p);
       } else {
-        return Reference.Models.Compiled.Failover.Peer.create(false, Reference.Models.Compiled.Failover.__default.NoBallot, BigInteger.Zero, false, false, 0L);
+        return Reference.Models.Compiled.Failover.__default.Stranger;
       }
     }
     public static Reference.Models.Compiled.Failover._IOutput OutputTo(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
@@ -58,12 +68,12 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Output.create(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements(), Dafny.Sequence<Reference.Models.Compiled.Failover._IMessage>.FromElements(), false);
       }
     }
-    public static bool IsFit(Reference.Models.Compiled.Failover._IServer s) {
-      return ((s).dtor_hasVote) && (!((s).dtor_stalled));
+    public static bool MayVote(Reference.Models.Compiled.Failover._IServer s) {
+      return (((s).dtor_hasVote) && (!((s).dtor_stalled))) && (!((s).dtor_observes));
     }
     public static Reference.Models.Compiled.Failover._IBallot BallotOf(Reference.Models.Compiled.Failover._IServer s) {
-      Reference.Models.Compiled.Failover._IStanding _0_standing = ((((s).dtor_role).is_Leads) ? (Reference.Models.Compiled.Failover.Standing.create_Leading()) : (((((s).dtor_role).is_Follows) ? (Reference.Models.Compiled.Failover.Standing.create_Following()) : (((Reference.Models.Compiled.Failover.__default.IsFit(s)) ? (Reference.Models.Compiled.Failover.Standing.create_Looking()) : (Reference.Models.Compiled.Failover.Standing.create_Joining()))))));
-      return Reference.Models.Compiled.Failover.Ballot.create(_0_standing, (s).dtor_round, (s).dtor_vote);
+      Reference.Models.Compiled.Failover._IStanding _0_standing = ((((s).dtor_role).is_Leads) ? (Reference.Models.Compiled.Failover.Standing.create_Leading()) : (((((s).dtor_role).is_Follows) ? (Reference.Models.Compiled.Failover.Standing.create_Following()) : (((Reference.Models.Compiled.Failover.__default.MayVote(s)) ? (Reference.Models.Compiled.Failover.Standing.create_Looking()) : (Reference.Models.Compiled.Failover.Standing.create_Joining()))))));
+      return Reference.Models.Compiled.Failover.Ballot.create(_0_standing, (s).dtor_vote);
     }
     public static bool IsFollower(Reference.Models.Compiled.Failover._IServer s, BigInteger leader)
     {
@@ -72,11 +82,15 @@ namespace Reference.Models.Compiled.Failover {
     public static bool IsEstablished(Reference.Models.Compiled.Failover._IServer s) {
       return (((s).dtor_role).is_Leads) && (((s).dtor_stage) == (new BigInteger(3)));
     }
-    public static bool IsCandidate(Reference.Models.Compiled.Failover._IServer s) {
-      return (((s).dtor_role).is_Elects) && ((((s).dtor_vote).dtor_candidate) == ((s).dtor_self));
+    public static bool IsWaiting(Reference.Models.Compiled.Failover._IServer s) {
+      return (((s).dtor_role).is_Elects) && ((s).dtor_settling);
     }
-    public static bool IsHoldingBack(Reference.Models.Compiled.Failover._IServer s) {
-      return ((((s).dtor_role).is_Elects) && ((s).dtor_backsOff)) && ((s).dtor_settling);
+    public static bool CopiesFrom(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
+    {
+      return ((s).dtor_copies) && ((((s).dtor_recent).dtor_candidate) == (p));
+    }
+    public static bool Synchronizes(Reference.Models.Compiled.Failover._IServer s) {
+      return (((s).dtor_role).is_Leads) && (((s).dtor_stage) >= (new BigInteger(2)));
     }
     public static Reference.Models.Compiled.Failover._IAlarm TimeoutOf(Reference.Models.Compiled.Failover._IServer s) {
       if (((s).dtor_role).is_Leads) {
@@ -97,32 +111,46 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static bool Supports(Reference.Models.Compiled.Failover._IBallot b, Reference.Models.Compiled.Failover._IServer s)
     {
-      return (((!(((b).dtor_standing).is_Unknown)) && (!(((b).dtor_standing).is_Joining))) && (((b).dtor_round) == ((s).dtor_round))) && ((((b).dtor_vote).dtor_candidate) == ((s).dtor_self));
+      return object.Equals(b, Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Looking(), (s).dtor_vote));
     }
     public static bool IsIn(Reference.Models.Compiled.Failover._IServer s, Reference.Models.Compiled.Failover._IGroup g, BigInteger p)
     {
       Reference.Models.Compiled.Failover._IPeer _0_it = Reference.Models.Compiled.Failover.__default.PeerOf(s, p);
       Reference.Models.Compiled.Failover._IGroup _source0 = g;
       {
-        if (_source0.is_Voters) {
+        if (_source0.is_Linked) {
+          return ((p) == ((s).dtor_self)) || ((_0_it).dtor_linked);
+        }
+      }
+      {
+        if (_source0.is_Able) {
+          return ((p) == ((s).dtor_self)) || (((_0_it).dtor_linked) && (!((((_0_it).dtor_ballot).dtor_standing).is_Joining)));
+        }
+      }
+      {
+        if (_source0.is_Supporters) {
           return ((p) == ((s).dtor_self)) || (Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s));
         }
       }
       {
-        if (_source0.is_Backers) {
-          return (((p) == ((s).dtor_self)) || (Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s))) || ((((_0_it).dtor_stage).Sign == 1) && ((_0_it).dtor_counts));
+        if (_source0.is_Steady) {
+          return ((p) == ((s).dtor_self)) || (((_0_it).dtor_steady) && (Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s)));
         }
       }
       {
-        if (_source0.is_FollowersOf) {
-          BigInteger _1_l = _source0.dtor_leader;
-          return (((((_0_it).dtor_ballot).dtor_standing).is_Following) || ((((_0_it).dtor_ballot).dtor_standing).is_Leading)) && (((((_0_it).dtor_ballot).dtor_vote).dtor_candidate) == (_1_l));
+        if (_source0.is_Backers) {
+          return (((p) == ((s).dtor_self)) || ((((_0_it).dtor_stage).Sign == 1) && ((_0_it).dtor_counts))) || (Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s));
+        }
+      }
+      {
+        if (_source0.is_Willing) {
+          return ((p) == ((s).dtor_self)) || (((((_0_it).dtor_stage).Sign == 1) && ((_0_it).dtor_counts)) && (!((_0_it).dtor_refused)));
         }
       }
       {
         if (_source0.is_AtStage) {
-          BigInteger _2_least = _source0.dtor_stage;
-          return ((p) == ((s).dtor_self)) || ((((_0_it).dtor_stage) >= (_2_least)) && ((_0_it).dtor_counts));
+          BigInteger _1_least = _source0.dtor_stage;
+          return ((p) == ((s).dtor_self)) || ((((_0_it).dtor_stage) >= (_1_least)) && ((_0_it).dtor_counts));
         }
       }
       {
@@ -141,7 +169,7 @@ namespace Reference.Models.Compiled.Failover {
       if ((n).Sign == 0) {
         return (BigInteger.Zero) + (_0___accumulator);
       } else {
-        _0___accumulator = (((Reference.Models.Compiled.Failover.__default.IsIn(s, g, (n) - (BigInteger.One))) ? (BigInteger.One) : (BigInteger.Zero))) + (_0___accumulator);
+        _0___accumulator = ((((Reference.Models.Compiled.Failover.__default.IsIn(s, g, (n) - (BigInteger.One))) && (((s).dtor_voters).Contains((n) - (BigInteger.One)))) ? (BigInteger.One) : (BigInteger.Zero))) + (_0___accumulator);
         Reference.Models.Compiled.Failover._IServer _in0 = s;
         Reference.Models.Compiled.Failover._IGroup _in1 = g;
         BigInteger _in2 = (n) - (BigInteger.One);
@@ -153,26 +181,21 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static bool IsQuorum(Reference.Models.Compiled.Failover._IServer s, Reference.Models.Compiled.Failover._IGroup g)
     {
-      return ((new BigInteger(2)) * (Reference.Models.Compiled.Failover.__default.Count(s, g, new BigInteger(((s).dtor_peers).Count)))) > (new BigInteger(((s).dtor_peers).Count));
-    }
-    public static bool Agrees(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
-    {
-      Reference.Models.Compiled.Failover._IPeer _0_it = Reference.Models.Compiled.Failover.__default.PeerOf(s, p);
-      return !((_0_it).dtor_linked) || (((((_0_it).dtor_ballot).dtor_standing).is_Joining) || (object.Equals((_0_it).dtor_ballot, Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Looking(), (s).dtor_round, (s).dtor_vote))));
-    }
-    public static bool IsUnanimous(Reference.Models.Compiled.Failover._IServer s) {
-      return (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Voters())) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_0_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_0_s).dtor_peers).Count)), true, (((_forall_var_0) => {
-        BigInteger _1_p = (BigInteger)_forall_var_0;
-        return !(((_1_p).Sign != -1) && ((_1_p) < (new BigInteger(((_0_s).dtor_peers).Count)))) || (Reference.Models.Compiled.Failover.__default.Agrees(_0_s, _1_p));
-      }))))(s));
+      return ((new BigInteger(2)) * (Reference.Models.Compiled.Failover.__default.Count(s, g, new BigInteger(((s).dtor_peers).Count)))) > (new BigInteger(((s).dtor_voters).Count));
     }
     public static bool IsMissing(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
     {
-      return (Reference.Models.Compiled.Failover.__default.Supports((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_ballot, s)) && (((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_stage).Sign == 0);
+      return ((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_linked) && (((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_stage).Sign == 0);
     }
     public static bool OwesPromise(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
     {
-      return ((((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_stage).Sign == 1) && (((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_stage) < (new BigInteger(3)))) && ((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_counts);
+      return (((((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_stage).Sign == 1) && (((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_stage) < (new BigInteger(3)))) && ((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_counts)) && (((s).dtor_voters).Contains(p));
+    }
+    public static bool IsRefused(Reference.Models.Compiled.Failover._IServer s) {
+      return Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_0_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_0_s).dtor_peers).Count)), false, (((_exists_var_0) => {
+        BigInteger _1_p = (BigInteger)_exists_var_0;
+        return (((_1_p).Sign != -1) && ((_1_p) < (new BigInteger(((_0_s).dtor_peers).Count)))) && ((Reference.Models.Compiled.Failover.__default.PeerOf(_0_s, _1_p)).dtor_refused);
+      }))))(s);
     }
     public static bool Breaks(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
     {
@@ -182,8 +205,11 @@ namespace Reference.Models.Compiled.Failover {
     {
       return (object.Equals(((e).dtor_before).dtor_role, role)) && (object.Equals(((e).dtor_after).dtor_role, role));
     }
-    public static bool KeepsVote(Reference.Models.Compiled.Failover._IStep e) {
-      return ((((e).dtor_after).dtor_round) == (((e).dtor_before).dtor_round)) && (object.Equals(((e).dtor_after).dtor_vote, ((e).dtor_before).dtor_vote));
+    public static bool Leaves(Reference.Models.Compiled.Failover._IStep e) {
+      return (!((((e).dtor_before).dtor_role).is_Elects)) && ((!object.Equals(((e).dtor_after).dtor_role, ((e).dtor_before).dtor_role)) || (((((e).dtor_after).dtor_vote).dtor_candidate) != ((((e).dtor_before).dtor_vote).dtor_candidate)));
+    }
+    public static bool Wins(Reference.Models.Compiled.Failover._IStep e) {
+      return (!((((e).dtor_before).dtor_role).is_Leads)) && ((((e).dtor_after).dtor_role).is_Leads);
     }
     public static bool IsFrom(Reference.Models.Compiled.Failover._IInput input, BigInteger p)
     {
@@ -208,37 +234,60 @@ namespace Reference.Models.Compiled.Failover {
         return BigInteger.Zero;
       }
     }
-    public static Reference.Models.Compiled.Failover._IGuard JudgeElector(Reference.Models.Compiled.Failover._IServer s) {
-      Reference.Models.Compiled.Failover._IPeer _0_chosen = Reference.Models.Compiled.Failover.__default.PeerOf(s, ((s).dtor_vote).dtor_candidate);
-      if (!(((s).dtor_role).is_Elects)) {
+    public static Reference.Models.Compiled.Failover._IGuard JudgeChoice(Reference.Models.Compiled.Failover._IServer s) {
+      Reference.Models.Compiled.Failover._IBallot _0_chosen = (Reference.Models.Compiled.Failover.__default.PeerOf(s, ((s).dtor_vote).dtor_candidate)).dtor_ballot;
+      if ((s).dtor_changing) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
-      } else if (!(((Reference.Models.Compiled.Failover.__default.IsCandidate(s)) ? (object.Equals((s).dtor_vote, (s).dtor_own)) : (((_0_chosen).dtor_linked) && (Reference.Models.Compiled.Failover.__default.IsBetter((s).dtor_vote, (s).dtor_own)))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_VotesForReachable();
-      } else if (!(!((Reference.Models.Compiled.Failover.__default.IsFit(s)) && ((((_0_chosen).dtor_ballot).dtor_standing).is_Leading)) || ((((_0_chosen).dtor_ballot).dtor_round) != ((s).dtor_round)))) {
-        return Reference.Models.Compiled.Failover.Guard.create_FollowsItsCandidate();
-      } else if (!(!((((Reference.Models.Compiled.Failover.__default.IsFit(s)) && (Reference.Models.Compiled.Failover.__default.IsCandidate(s))) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Voters()))) && (!((s).dtor_backsOff) || (Reference.Models.Compiled.Failover.__default.IsUnanimous(s)))) || ((s).dtor_settling))) {
+      } else if (!(((s).dtor_stalled) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_1_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_1_s).dtor_peers).Count)), true, (((_forall_var_0) => {
+        BigInteger _2_p = (BigInteger)_forall_var_0;
+        return !(((_2_p).Sign != -1) && ((_2_p) < (new BigInteger(((_1_s).dtor_peers).Count)))) || (!((((Reference.Models.Compiled.Failover.__default.PeerOf(_1_s, _2_p)).dtor_ballot).dtor_standing).is_Leading));
+      }))))(s)))) {
+        return Reference.Models.Compiled.Failover.Guard.create_JoinsALeader();
+      } else if (!((((((s).dtor_vote).dtor_candidate) != ((s).dtor_self)) ? ((Reference.Models.Compiled.Failover.__default.Supports(_0_chosen, s)) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((s).dtor_vote)))) : (!((Reference.Models.Compiled.Failover.__default.MayVote(s)) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((s).dtor_vote)))) || ((object.Equals((s).dtor_vote, (s).dtor_own)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Linked()))))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_VotesForACandidate();
+      } else if (!(Reference.Models.Compiled.Failover.__default.MayVote(s))) {
+        return Reference.Models.Compiled.Failover.Guard.create_Allowed();
+      } else if (!(!(Reference.Models.Compiled.Failover.__default.IsBetter((s).dtor_own, (s).dtor_vote)) || (!(Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Able()))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_StandsWithAQuorum();
+      } else if (!(Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_3_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_3_s).dtor_peers).Count)), true, (((_forall_var_1) => {
+        BigInteger _4_p = (BigInteger)_forall_var_1;
+        return !(((_4_p).Sign != -1) && ((_4_p) < (new BigInteger(((_3_s).dtor_peers).Count)))) || (!(Reference.Models.Compiled.Failover.__default.Stands((Reference.Models.Compiled.Failover.__default.PeerOf(_3_s, _4_p)).dtor_ballot, _4_p)) || (!(Reference.Models.Compiled.Failover.__default.IsBetter(((Reference.Models.Compiled.Failover.__default.PeerOf(_3_s, _4_p)).dtor_ballot).dtor_vote, (_3_s).dtor_vote))));
+      }))))(s))) {
+        return Reference.Models.Compiled.Failover.Guard.create_VotesForTheBest();
+      } else {
+        return Reference.Models.Compiled.Failover.Guard.create_Allowed();
+      }
+    }
+    public static Reference.Models.Compiled.Failover._IGuard JudgeElector(Reference.Models.Compiled.Failover._IServer s) {
+      if ((!(((s).dtor_role).is_Elects)) || ((s).dtor_changing)) {
+        return Reference.Models.Compiled.Failover.Guard.create_Allowed();
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.MayVote(s)) && (object.Equals((s).dtor_vote, (s).dtor_own))) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Supporters()))) || ((s).dtor_settling))) {
         return Reference.Models.Compiled.Failover.Guard.create_AwaitsLateVotes();
-      } else if (!(!(Reference.Models.Compiled.Failover.__default.IsHoldingBack(s)) || ((Reference.Models.Compiled.Failover.__default.IsCandidate(s)) && (Reference.Models.Compiled.Failover.__default.IsUnanimous(s))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_AwaitsUnanimity();
+      } else if (!(!((s).dtor_settling) || ((object.Equals((s).dtor_vote, (s).dtor_own)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Steady()))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_WaitsWithAQuorum();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
       }
     }
     public static bool MayWait(Reference.Models.Compiled.Failover._IServer s) {
-      return (((((s).dtor_awaited).Sign == 1) || (!(Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_AtStage(((new BigInteger(2)) * ((s).dtor_stage)) + (BigInteger.One)))))) || (((((s).dtor_stage).Sign == 0) && ((s).dtor_backsOff)) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_0_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_0_s).dtor_peers).Count)), false, (((_exists_var_0) => {
+      return ((((((s).dtor_awaited).Sign == 1) || ((s).dtor_copies)) || (!(Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_AtStage(((new BigInteger(2)) * ((s).dtor_stage)) + (BigInteger.One)))))) || (((((s).dtor_stage).Sign == 0) && ((s).dtor_settling)) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_0_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_0_s).dtor_peers).Count)), false, (((_exists_var_0) => {
         BigInteger _1_p = (BigInteger)_exists_var_0;
         return (((_1_p).Sign != -1) && ((_1_p) < (new BigInteger(((_0_s).dtor_peers).Count)))) && (Reference.Models.Compiled.Failover.__default.IsMissing(_0_s, _1_p));
-      }))))(s)))) || (((((s).dtor_stage) == (BigInteger.One)) && ((s).dtor_refused)) && ((!((s).dtor_bounded)) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_2_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_2_s).dtor_peers).Count)), false, (((_exists_var_1) => {
+      }))))(s)))) || (((((s).dtor_stage) == (BigInteger.One)) && (Reference.Models.Compiled.Failover.__default.IsRefused(s))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_2_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_2_s).dtor_peers).Count)), false, (((_exists_var_1) => {
         BigInteger _3_p = (BigInteger)_exists_var_1;
         return (((_3_p).Sign != -1) && ((_3_p) < (new BigInteger(((_2_s).dtor_peers).Count)))) && (Reference.Models.Compiled.Failover.__default.OwesPromise(_2_s, _3_p));
-      }))))(s))));
+      }))))(s)));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeRole(Reference.Models.Compiled.Failover._IServer s) {
       if (((s).dtor_role).is_Elects) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
       } else if (!(((((s).dtor_role).is_Leads) ? ((((s).dtor_vote).dtor_candidate) == ((s).dtor_self)) : ((Reference.Models.Compiled.Failover.__default.PeerOf(s, ((s).dtor_vote).dtor_candidate)).dtor_linked)))) {
         return Reference.Models.Compiled.Failover.Guard.create_KnowsItsLeader();
-      } else if (!(!((((s).dtor_role).is_Leads) && ((s).dtor_bounded)) || (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Backers())))) {
+      } else if (!(!((s).dtor_copies) || (((((s).dtor_stage) == (BigInteger.One)) && (((Reference.Models.Compiled.Failover.__default.PeerOf(s, ((s).dtor_recent).dtor_candidate)).dtor_stage) == (new BigInteger(3)))) && (Reference.Models.Compiled.Failover.__default.IsAhead((s).dtor_recent, (s).dtor_vote))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_CopiesFromAFollower();
+      } else if ((s).dtor_changing) {
+        return Reference.Models.Compiled.Failover.Guard.create_Allowed();
+      } else if (!(!(((s).dtor_role).is_Leads) || ((((s).dtor_voters).Contains((s).dtor_self)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Backers()))))) {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsAQuorum();
       } else if (!(!((((s).dtor_role).is_Leads) && (((s).dtor_stage) < (new BigInteger(3)))) || (Reference.Models.Compiled.Failover.__default.MayWait(s)))) {
         return Reference.Models.Compiled.Failover.Guard.create_GoesOnWithAQuorum();
@@ -253,11 +302,10 @@ namespace Reference.Models.Compiled.Failover {
     public static Reference.Models.Compiled.Failover._IGuard JudgeEntry(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
     {
       Reference.Models.Compiled.Failover._IPeer _0_it = Reference.Models.Compiled.Failover.__default.PeerOf(s, p);
-      if (!(((_0_it).dtor_linked) || (((((_0_it).dtor_ballot).dtor_standing).is_Unknown) && (((_0_it).dtor_stage).Sign == 0)))) {
+      bool _1_isDue = (((Reference.Models.Compiled.Failover.__default.IsOdd((_0_it).dtor_stage)) && (((_0_it).dtor_stage) < ((new BigInteger(2)) * ((s).dtor_stage)))) && (!((s).dtor_copies))) && ((((s).dtor_stage) == (new BigInteger(3))) || (((s).dtor_voters).Contains(p)));
+      if (!(((_0_it).dtor_linked) || ((object.Equals((_0_it).dtor_ballot, Reference.Models.Compiled.Failover.__default.NoBallot)) && (((_0_it).dtor_stage).Sign == 0)))) {
         return Reference.Models.Compiled.Failover.Guard.create_ForgetsClosedLinks();
-      } else if (!(!(((((s).dtor_role).is_Elects) && (Reference.Models.Compiled.Failover.__default.IsFit(s))) && ((((_0_it).dtor_ballot).dtor_standing).is_Leading)) || (!(Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_FollowersOf(p)))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_JoinsALeader();
-      } else if (!((((_0_it).dtor_stage) <= (((new BigInteger(2)) * ((s).dtor_stage)) + (BigInteger.One))) && (!((Reference.Models.Compiled.Failover.__default.IsOdd((_0_it).dtor_stage)) && (((_0_it).dtor_stage) < ((new BigInteger(2)) * ((s).dtor_stage)))) || ((((_0_it).dtor_stage) == (((new BigInteger(2)) * ((s).dtor_stage)) - (BigInteger.One))) && (((s).dtor_awaited).Sign == 1))))) {
+      } else if (!((((_0_it).dtor_stage) <= (((new BigInteger(2)) * ((s).dtor_stage)) + (BigInteger.One))) && (!(_1_isDue) || ((((_0_it).dtor_stage) == (((new BigInteger(2)) * ((s).dtor_stage)) - (BigInteger.One))) && (((s).dtor_awaited).Sign == 1))))) {
         return Reference.Models.Compiled.Failover.Guard.create_AnswersFollowers();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -270,9 +318,9 @@ namespace Reference.Models.Compiled.Failover {
       bool _2_isOutOfPatience = (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Resend()))) && ((((_0_s).dtor_patience).Sign == 1) && (((_0_s).dtor_patience) <= ((_0_s).dtor_silence)));
       if (!(((Reference.Models.Compiled.Failover.__default.PeerOf(_1_t, p)).dtor_linked) == ((((Reference.Models.Compiled.Failover.__default.PeerOf(_0_s, p)).dtor_linked) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Connected(p)))) && (!(Reference.Models.Compiled.Failover.__default.Breaks(e, p)))))) {
         return Reference.Models.Compiled.Failover.Guard.create_KnowsItsLinks();
-      } else if (!(!((Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_closes) || (((((_0_s).dtor_role).is_Elects) ? ((((p) == (((_0_s).dtor_vote).dtor_candidate)) && ((((_0_s).dtor_vote).dtor_candidate) != ((_0_s).dtor_self))) && (_2_isOutOfPatience)) : ((((_1_t).dtor_role).is_Elects) && ((((_0_s).dtor_role).is_Leads) || ((p) == (((_0_s).dtor_vote).dtor_candidate)))))))) {
+      } else if (!(!((Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_closes) || (((((_0_s).dtor_role).is_Elects) ? ((((p) == (((_0_s).dtor_vote).dtor_candidate)) && ((((_0_s).dtor_vote).dtor_candidate) != ((_0_s).dtor_self))) && (_2_isOutOfPatience)) : ((Reference.Models.Compiled.Failover.__default.Leaves(e)) && ((((_0_s).dtor_role).is_Leads) || ((p) == (((_0_s).dtor_vote).dtor_candidate)))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_ClosesForAReason();
-      } else if (!(!(((Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (!(((_1_t).dtor_role).is_Follows))) || ((((Reference.Models.Compiled.Failover.__default.PeerOf(_0_s, p)).dtor_stage).Sign == 1) && (((Reference.Models.Compiled.Failover.__default.PeerOf(_1_t, p)).dtor_stage).Sign == 0))) || (Reference.Models.Compiled.Failover.__default.Breaks(e, p)))) {
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (Reference.Models.Compiled.Failover.__default.Leaves(e))) || ((((Reference.Models.Compiled.Failover.__default.PeerOf(_0_s, p)).dtor_stage).Sign == 1) && (((Reference.Models.Compiled.Failover.__default.PeerOf(_1_t, p)).dtor_stage).Sign == 0))) || (Reference.Models.Compiled.Failover.__default.Breaks(e, p)))) {
         return Reference.Models.Compiled.Failover.Guard.create_ClosesWhenItLeaves();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -282,7 +330,7 @@ namespace Reference.Models.Compiled.Failover {
     {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
-      return (Reference.Models.Compiled.Failover.__default.HasNoLeader(b)) && (((((_0_s).dtor_role).is_Elects) ? ((!(Reference.Models.Compiled.Failover.__default.IsFit(_0_s))) || ((!(((_1_t).dtor_role).is_Elects)) && (object.Equals(b, Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Looking(), (_1_t).dtor_round, (_1_t).dtor_vote))))) : ((((_0_s).dtor_role).is_Leads) && (((_1_t).dtor_role).is_Elects))));
+      return (Reference.Models.Compiled.Failover.__default.HasNoLeader(b)) && (((((_0_s).dtor_stalled) || ((_0_s).dtor_changing)) || ((Reference.Models.Compiled.Failover.__default.Leaves(e)) && (!(((_1_t).dtor_role).is_Elects)))) || (((((_0_s).dtor_role).is_Elects) && (((_1_t).dtor_role).is_Leads)) && (Reference.Models.Compiled.Failover.__default.Supports(b, _1_t))));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeBallots(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
     {
@@ -292,7 +340,7 @@ namespace Reference.Models.Compiled.Failover {
       Reference.Models.Compiled.Failover._IBallot _3_kept = (Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_after, p)).dtor_ballot;
       if (!((Reference.Models.Compiled.Failover.__default.PeerOf(_1_t, p)).dtor_linked)) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
-      } else if (!((Reference.Models.Compiled.Failover.__default.IsFollower(_1_t, p)) || ((((_2_told).Equals(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements())) ? ((object.Equals(Reference.Models.Compiled.Failover.__default.BallotOf(_1_t), Reference.Models.Compiled.Failover.__default.BallotOf(_0_s))) && (!object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Connected(p)))) : (object.Equals((_2_told).Select((new BigInteger((_2_told).Count)) - (BigInteger.One)), Reference.Models.Compiled.Failover.__default.BallotOf(_1_t))))))) {
+      } else if (!(((Reference.Models.Compiled.Failover.__default.IsFollower(_1_t, p)) ? (!(Reference.Models.Compiled.Failover.__default.Leaves(e)) || (!(_2_told).Equals(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements()))) : ((((_2_told).Equals(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements())) ? ((object.Equals(Reference.Models.Compiled.Failover.__default.BallotOf(_1_t), Reference.Models.Compiled.Failover.__default.BallotOf(_0_s))) && (!object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Connected(p)))) : (object.Equals((_2_told).Select((new BigInteger((_2_told).Count)) - (BigInteger.One)), Reference.Models.Compiled.Failover.__default.BallotOf(_1_t)))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_AnnouncesChanges();
       } else if (!(Dafny.Helpers.Id<Func<Dafny.ISequence<Reference.Models.Compiled.Failover._IBallot>, Reference.Models.Compiled.Failover._IServer, BigInteger, Reference.Models.Compiled.Failover._IStep, bool>>((_4_told, _5_t, _6_p, _7_e) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger((_4_told).Count)), true, (((_forall_var_0) => {
         BigInteger _8_k = (BigInteger)_forall_var_0;
@@ -304,58 +352,32 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_AnnouncesTheTruth();
       } else if (!(!(((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Resend())) || (!(_2_told).Equals(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements())))) {
         return Reference.Models.Compiled.Failover.Guard.create_RepeatsItsVote();
-      } else if (!(!((((!(((_0_s).dtor_role).is_Elects)) && (((e).dtor_input).is_Told)) && ((((e).dtor_input).dtor_peer) == (p))) && (Reference.Models.Compiled.Failover.__default.HasNoLeader(((e).dtor_input).dtor_ballot))) || (!(_2_told).Equals(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements())))) {
-        return Reference.Models.Compiled.Failover.Guard.create_AnswersVoters();
-      } else if (!((object.Equals(_3_kept, Reference.Models.Compiled.Failover.__default.Latest(e, p))) || (((((_3_kept).dtor_standing).is_Unknown) && (!(Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Elects())))) && (!(((((_1_t).dtor_role).is_Leads) && (((_1_t).dtor_stage).Sign == 0)) && (Reference.Models.Compiled.Failover.__default.Supports(Reference.Models.Compiled.Failover.__default.Latest(e, p), _1_t))))))) {
+      } else if (!(object.Equals(_3_kept, Reference.Models.Compiled.Failover.__default.Latest(e, p)))) {
         return Reference.Models.Compiled.Failover.Guard.create_RemembersBallots();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
       }
     }
-    public static bool MayVoteFor(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
-    {
-      return ((p) == ((s).dtor_self)) || (((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_linked) && (!((((Reference.Models.Compiled.Failover.__default.PeerOf(s, p)).dtor_ballot).dtor_standing).is_Joining)));
-    }
-    public static bool ExplainsVote(Reference.Models.Compiled.Failover._IBallot b, Reference.Models.Compiled.Failover._IServer s, Reference.Models.Compiled.Failover._IServer t)
-    {
-      return (((((b).dtor_standing).is_Looking) && (((t).dtor_round) == ((b).dtor_round))) && ((object.Equals((t).dtor_vote, (b).dtor_vote)) || ((((b).dtor_round) > ((s).dtor_round)) && (object.Equals((t).dtor_vote, (s).dtor_own))))) || ((((((((b).dtor_vote).dtor_candidate) == ((s).dtor_self)) && (Reference.Models.Compiled.Failover.__default.IsBetter((b).dtor_vote, (s).dtor_own))) && (((b).dtor_round) >= ((s).dtor_round))) && (((t).dtor_round) == (((b).dtor_round) + (BigInteger.One)))) && (object.Equals((t).dtor_vote, (s).dtor_own)));
-    }
-    public static Reference.Models.Compiled.Failover._IGuard JudgeVote(Reference.Models.Compiled.Failover._IStep e) {
-      Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
-      Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
-      BigInteger _2_chosen = (((e).dtor_before).dtor_vote).dtor_candidate;
-      bool _3_votes = ((((((_0_s).dtor_role).is_Elects) && (!(((_1_t).dtor_role).is_Follows))) && (Reference.Models.Compiled.Failover.__default.IsFit(_0_s))) && (Reference.Models.Compiled.Failover.__default.IsFit(_1_t))) && (!(((e).dtor_input).is_Started));
-      if (!(!(_3_votes) || (!(Reference.Models.Compiled.Failover.__default.Beats(Reference.Models.Compiled.Failover.__default.BallotOf(_0_s), Reference.Models.Compiled.Failover.__default.BallotOf(_1_t)))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_NeverVotesLower();
-      } else if (!(!((((_3_votes) && (((e).dtor_input).is_Told)) && (((((e).dtor_input).dtor_ballot).dtor_standing).is_Looking)) && (Reference.Models.Compiled.Failover.__default.MayVoteFor(_0_s, ((((e).dtor_input).dtor_ballot).dtor_vote).dtor_candidate))) || (!(Reference.Models.Compiled.Failover.__default.Beats(((e).dtor_input).dtor_ballot, Reference.Models.Compiled.Failover.__default.BallotOf(_1_t)))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_AdoptsBetterVotes();
-      } else if (!(!((_3_votes) && (!(Reference.Models.Compiled.Failover.__default.KeepsVote(e)))) || (((Reference.Models.Compiled.Failover.__default.Breaks(e, _2_chosen)) || ((((e).dtor_input).is_Told) && (Reference.Models.Compiled.Failover.__default.ExplainsVote(((e).dtor_input).dtor_ballot, _0_s, _1_t)))) || (((((e).dtor_input).is_Told) && ((((e).dtor_input).dtor_peer) == (_2_chosen))) && (((((e).dtor_input).dtor_ballot).dtor_standing).is_Joining))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_ChangesVoteForAReason();
-      } else if (!(!((((_0_s).dtor_role).is_Elects) && (((_1_t).dtor_role).is_Follows)) || ((((Reference.Models.Compiled.Failover.__default.Latest(e, ((_1_t).dtor_vote).dtor_candidate)).dtor_standing).is_Leading) && (((Reference.Models.Compiled.Failover.__default.Latest(e, ((_1_t).dtor_vote).dtor_candidate)).dtor_round) == ((_1_t).dtor_round))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_FollowsOnlyLeaders();
-      } else if (!(!((((_0_s).dtor_role).is_Elects) || ((((_0_s).dtor_role).is_Follows) && (((_0_s).dtor_stage) < (new BigInteger(3))))) || (object.Equals((_1_t).dtor_own, (_0_s).dtor_own)))) {
-        return Reference.Models.Compiled.Failover.Guard.create_KeepsItsHistory();
-      } else {
-        return Reference.Models.Compiled.Failover.Guard.create_Allowed();
-      }
-    }
-    public static bool IsUndisturbed(Reference.Models.Compiled.Failover._IStep e) {
-      return ((((Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Elects())) && (Reference.Models.Compiled.Failover.__default.KeepsVote(e))) && (!(((e).dtor_input).is_Connected))) && (!(((e).dtor_input).is_Disconnected))) && (!(((e).dtor_input).is_Started));
+    public static bool MayLoseAVote(Reference.Models.Compiled.Failover._IStep e) {
+      return (((((e).dtor_input).is_Disconnected) || (((e).dtor_input).is_Started)) || (((e).dtor_before).dtor_changing)) || (((((e).dtor_input).is_Told) && ((((e).dtor_before).dtor_voters).Contains(((e).dtor_input).dtor_peer))) && (!(Reference.Models.Compiled.Failover.__default.Supports(((e).dtor_input).dtor_ballot, (e).dtor_before))));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeWait(Reference.Models.Compiled.Failover._IStep e) {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
-      if (!(!((((_0_s).dtor_bounded) && (((_0_s).dtor_role).is_Leads)) && (!(((_1_t).dtor_role).is_Leads))) || (((_1_t).dtor_backsOff) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Backoff()))))) {
+      if (!(!((((_0_s).dtor_role).is_Leads) && (!(((_1_t).dtor_role).is_Leads))) || ((_1_t).dtor_backsOff))) {
         return Reference.Models.Compiled.Failover.Guard.create_BacksOff();
-      } else if (!(!(((_0_s).dtor_backsOff) && (!((_1_t).dtor_backsOff))) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Backoff()))))) {
+      } else if (!(!(((_0_s).dtor_backsOff) && (!((_1_t).dtor_backsOff))) || ((Reference.Models.Compiled.Failover.__default.Wins(e)) || ((((_0_s).dtor_stage) == (new BigInteger(6))) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Synchronization()))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsBackingOff();
-      } else if (!(!(((((_0_s).dtor_role).is_Elects) && (((_1_t).dtor_role).is_Leads)) && ((_1_t).dtor_backsOff)) || ((((Reference.Models.Compiled.Failover.__default.IsHoldingBack(_0_s)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles())))) && (Reference.Models.Compiled.Failover.__default.KeepsVote(e))) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Backoff()))))) {
+      } else if (!(!((Reference.Models.Compiled.Failover.__default.Wins(e)) && ((_0_s).dtor_backsOff)) || ((Reference.Models.Compiled.Failover.__default.IsWaiting(_0_s)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles())))))) {
         return Reference.Models.Compiled.Failover.Guard.create_LeadsAfterItsWait();
-      } else if (!(!((Reference.Models.Compiled.Failover.__default.IsHoldingBack(_1_t)) && (!((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles()))) || ((Reference.Models.Compiled.Failover.__default.IsHoldingBack(_0_s)) && (Reference.Models.Compiled.Failover.__default.IsUndisturbed(e))))) {
+      } else if (!(!((Reference.Models.Compiled.Failover.__default.IsWaiting(_1_t)) && (!((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles()))) || (((Reference.Models.Compiled.Failover.__default.IsWaiting(_0_s)) && (!(((e).dtor_input).is_Started))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, Reference.Models.Compiled.Failover._IServer, bool>>((_2_t, _3_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_2_t).dtor_peers).Count)), true, (((_forall_var_0) => {
+        BigInteger _4_p = (BigInteger)_forall_var_0;
+        return !(((_4_p).Sign != -1) && ((_4_p) < (new BigInteger(((_2_t).dtor_peers).Count)))) || (!(Reference.Models.Compiled.Failover.__default.IsIn(_2_t, Reference.Models.Compiled.Failover.Group.create_Steady(), _4_p)) || (Reference.Models.Compiled.Failover.__default.IsIn(_3_s, Reference.Models.Compiled.Failover.Group.create_Steady(), _4_p)));
+      }))))(_1_t, _0_s))))) {
         return Reference.Models.Compiled.Failover.Guard.create_RestartsItsWait();
-      } else if (!(!((((_1_t).dtor_role).is_Elects) && ((_1_t).dtor_settling)) || ((((((((_0_s).dtor_role).is_Elects) && ((_0_s).dtor_settling)) && (!object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles())))) && (!(((e).dtor_input).is_Started))) ? (!(((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles())) || (!((Reference.Models.Compiled.Failover.__default.IsUndisturbed(e)) && (Reference.Models.Compiled.Failover.__default.IsFit(_0_s))))) : (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles())))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_SetsTheWait();
-      } else if (!(!(((((object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles()))) && (Reference.Models.Compiled.Failover.__default.IsCandidate(_0_s))) && (Reference.Models.Compiled.Failover.__default.IsFit(_0_s))) && ((_0_s).dtor_settling)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(_0_s, Reference.Models.Compiled.Failover.Group.create_Voters()))) || (((_1_t).dtor_role).is_Leads))) {
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.IsWaiting(_0_s)) && (Reference.Models.Compiled.Failover.__default.IsWaiting(_1_t))) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles()))) || (Reference.Models.Compiled.Failover.__default.MayLoseAVote(e)))) {
+        return Reference.Models.Compiled.Failover.Guard.create_KeepsItsWait();
+      } else if (!(!((Reference.Models.Compiled.Failover.__default.IsWaiting(_0_s)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles())))) || (((_1_t).dtor_role).is_Leads))) {
         return Reference.Models.Compiled.Failover.Guard.create_EndsTheWait();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -368,11 +390,16 @@ namespace Reference.Models.Compiled.Failover {
         return s;
       } else {
         Reference.Models.Compiled.Failover._IPeer _0_it = ((s).dtor_peers).Select((input).dtor_peer);
-        Reference.Models.Compiled.Failover._IPeer _1_known = (((input).is_Told) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let11_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let11_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>((_pat_let_tv0).dtor_ballot, _pat_let12_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let12_0, _3_dt__update_hballot_h0 => Reference.Models.Compiled.Failover.Peer.create((_2_dt__update__tmp_h0).dtor_linked, _3_dt__update_hballot_h0, (_2_dt__update__tmp_h0).dtor_stage, (_2_dt__update__tmp_h0).dtor_counts, (_2_dt__update__tmp_h0).dtor_alive, (_2_dt__update__tmp_h0).dtor_position)))))) : (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let13_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let13_0, _4_dt__update__tmp_h1 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(BigInteger.Zero, _pat_let14_0 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(_pat_let14_0, _5_dt__update_hstage_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(Reference.Models.Compiled.Failover.__default.NoBallot, _pat_let15_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let15_0, _6_dt__update_hballot_h1 => Reference.Models.Compiled.Failover.Peer.create((_4_dt__update__tmp_h1).dtor_linked, _6_dt__update_hballot_h1, _5_dt__update_hstage_h0, (_4_dt__update__tmp_h1).dtor_counts, (_4_dt__update__tmp_h1).dtor_alive, (_4_dt__update__tmp_h1).dtor_position)))))))));
+        Reference.Models.Compiled.Failover._IPeer _1_known = (((input).is_Told) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let11_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let11_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>((_pat_let_tv0).dtor_ballot, _pat_let12_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let12_0, _3_dt__update_hballot_h0 => Reference.Models.Compiled.Failover.Peer.create((_2_dt__update__tmp_h0).dtor_linked, _3_dt__update_hballot_h0, (_2_dt__update__tmp_h0).dtor_steady, (_2_dt__update__tmp_h0).dtor_stage, (_2_dt__update__tmp_h0).dtor_counts, (_2_dt__update__tmp_h0).dtor_alive, (_2_dt__update__tmp_h0).dtor_refused, (_2_dt__update__tmp_h0).dtor_position)))))) : (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let13_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let13_0, _4_dt__update__tmp_h1 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(BigInteger.Zero, _pat_let14_0 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(_pat_let14_0, _5_dt__update_hstage_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(Reference.Models.Compiled.Failover.__default.NoBallot, _pat_let15_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let15_0, _6_dt__update_hballot_h1 => Reference.Models.Compiled.Failover.Peer.create((_4_dt__update__tmp_h1).dtor_linked, _6_dt__update_hballot_h1, (_4_dt__update__tmp_h1).dtor_steady, _5_dt__update_hstage_h0, (_4_dt__update__tmp_h1).dtor_counts, (_4_dt__update__tmp_h1).dtor_alive, (_4_dt__update__tmp_h1).dtor_refused, (_4_dt__update__tmp_h1).dtor_position)))))))));
         Reference.Models.Compiled.Failover._IServer _7_dt__update__tmp_h2 = s;
         Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> _8_dt__update_hpeers_h0 = Dafny.Sequence<Reference.Models.Compiled.Failover._IPeer>.Update((s).dtor_peers, (input).dtor_peer, _1_known);
-        return Reference.Models.Compiled.Failover.Server.create((_7_dt__update__tmp_h2).dtor_self, (_7_dt__update__tmp_h2).dtor_bounded, (_7_dt__update__tmp_h2).dtor_patience, _8_dt__update_hpeers_h0, (_7_dt__update__tmp_h2).dtor_role, (_7_dt__update__tmp_h2).dtor_stage, (_7_dt__update__tmp_h2).dtor_round, (_7_dt__update__tmp_h2).dtor_vote, (_7_dt__update__tmp_h2).dtor_own, (_7_dt__update__tmp_h2).dtor_silence, (_7_dt__update__tmp_h2).dtor_settling, (_7_dt__update__tmp_h2).dtor_backsOff, (_7_dt__update__tmp_h2).dtor_hasVote, (_7_dt__update__tmp_h2).dtor_stalled, (_7_dt__update__tmp_h2).dtor_writes, (_7_dt__update__tmp_h2).dtor_awaited, (_7_dt__update__tmp_h2).dtor_epoch, (_7_dt__update__tmp_h2).dtor_refused, (_7_dt__update__tmp_h2).dtor_spent, (_7_dt__update__tmp_h2).dtor_last, (_7_dt__update__tmp_h2).dtor_committed);
+        return Reference.Models.Compiled.Failover.Server.create((_7_dt__update__tmp_h2).dtor_self, (_7_dt__update__tmp_h2).dtor_voters, (_7_dt__update__tmp_h2).dtor_changing, (_7_dt__update__tmp_h2).dtor_observes, (_7_dt__update__tmp_h2).dtor_patience, _8_dt__update_hpeers_h0, (_7_dt__update__tmp_h2).dtor_role, (_7_dt__update__tmp_h2).dtor_stage, (_7_dt__update__tmp_h2).dtor_vote, (_7_dt__update__tmp_h2).dtor_own, (_7_dt__update__tmp_h2).dtor_silence, (_7_dt__update__tmp_h2).dtor_settling, (_7_dt__update__tmp_h2).dtor_backsOff, (_7_dt__update__tmp_h2).dtor_hasVote, (_7_dt__update__tmp_h2).dtor_stalled, (_7_dt__update__tmp_h2).dtor_writes, (_7_dt__update__tmp_h2).dtor_awaited, (_7_dt__update__tmp_h2).dtor_epoch, (_7_dt__update__tmp_h2).dtor_recent, (_7_dt__update__tmp_h2).dtor_copies, (_7_dt__update__tmp_h2).dtor_spent, (_7_dt__update__tmp_h2).dtor_last, (_7_dt__update__tmp_h2).dtor_committed);
       }
+    }
+    public static bool Dissents(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
+    {
+      Reference.Models.Compiled.Failover._IPeer _0_it = Reference.Models.Compiled.Failover.__default.PeerOf(s, p);
+      return ((((s).dtor_voters).Contains(p)) && (((_0_it).dtor_stage).Sign == 1)) && ((!(Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s))) || (((_0_it).dtor_refused) && (!(Reference.Models.Compiled.Failover.__default.IsAhead((s).dtor_recent, (s).dtor_vote)))));
     }
     public static bool MayStepDown(Reference.Models.Compiled.Failover._IServer s, Reference.Models.Compiled.Failover._IInput input)
     {
@@ -384,7 +411,7 @@ namespace Reference.Models.Compiled.Failover {
       }
       {
         if (_source0.is_Disconnected) {
-          return (!(Reference.Models.Compiled.Failover.__default.IsQuorum(Reference.Models.Compiled.Failover.__default.WithNews(s, input), Reference.Models.Compiled.Failover.Group.create_Backers()))) || ((s).dtor_refused);
+          return (!(Reference.Models.Compiled.Failover.__default.IsQuorum(Reference.Models.Compiled.Failover.__default.WithNews(s, input), Reference.Models.Compiled.Failover.Group.create_Backers()))) || (Reference.Models.Compiled.Failover.__default.IsRefused(s));
         }
       }
       {
@@ -404,14 +431,27 @@ namespace Reference.Models.Compiled.Failover {
           if (message1.is_AckEpoch) {
             bool _3_promised = message1.dtor_promised;
             Reference.Models.Compiled.Failover._IVote _4_history = message1.dtor_history;
-            return (((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_stage) == (new BigInteger(2))) && ((Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_vote)) || ((((s).dtor_stage) == (BigInteger.One)) && ((!(_3_promised)) || ((s).dtor_refused))));
+            return (((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_stage) == (new BigInteger(2))) && (((((s).dtor_stage) > (BigInteger.One)) ? ((((_4_history).dtor_epoch) >= ((s).dtor_epoch)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))) : (((!(_3_promised)) && (((s).dtor_voters).Contains(_2_p))) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_5_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_5_s).dtor_peers).Count)), false, (((_exists_var_0) => {
+              BigInteger _6_q = (BigInteger)_exists_var_0;
+              return (((_6_q).Sign != -1) && ((_6_q) < (new BigInteger(((_5_s).dtor_peers).Count)))) && (Reference.Models.Compiled.Failover.__default.Dissents(_5_s, _6_q));
+            }))))(s)))));
+          }
+        }
+      }
+      {
+        if (_source0.is_Received) {
+          BigInteger _7_p = _source0.dtor_peer;
+          Reference.Models.Compiled.Failover._IMessage message2 = _source0.dtor_message;
+          if (message2.is_Copy) {
+            bool _8_isLast = message2.dtor_isLast;
+            return (_8_isLast) && (Reference.Models.Compiled.Failover.__default.CopiesFrom(s, _7_p));
           }
         }
       }
       {
         if (_source0.is_Fired) {
-          Reference.Models.Compiled.Failover._IAlarm _5_alarm = _source0.dtor_alarm;
-          return (object.Equals(_5_alarm, Reference.Models.Compiled.Failover.__default.TimeoutOf(s))) && (!(((_5_alarm).is_QuorumCheck) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Alive()))));
+          Reference.Models.Compiled.Failover._IAlarm _9_alarm = _source0.dtor_alarm;
+          return (object.Equals(_9_alarm, Reference.Models.Compiled.Failover.__default.TimeoutOf(s))) && (!(((_9_alarm).is_QuorumCheck) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Alive()))));
         }
       }
       {
@@ -429,15 +469,17 @@ namespace Reference.Models.Compiled.Failover {
     public static Reference.Models.Compiled.Failover._IGuard JudgeTerm(Reference.Models.Compiled.Failover._IStep e) {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
-      if (!(!((!(((_0_s).dtor_role).is_Elects)) && (!(((_1_t).dtor_role).is_Elects))) || (((object.Equals((_1_t).dtor_role, (_0_s).dtor_role)) && (Reference.Models.Compiled.Failover.__default.KeepsVote(e))) && (((_0_s).dtor_stage) <= ((_1_t).dtor_stage))))) {
+      if (!(!((!(((_0_s).dtor_role).is_Elects)) && ((!(Reference.Models.Compiled.Failover.__default.Leaves(e))) || (Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Leads())))) || ((object.Equals((_1_t).dtor_vote, (_0_s).dtor_vote)) && (((_0_s).dtor_stage) <= ((_1_t).dtor_stage))))) {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsItsRole();
-      } else if (!(!((((_0_s).dtor_role).is_Leads) && (((_1_t).dtor_role).is_Elects)) || (((_0_s).dtor_spent) || (Reference.Models.Compiled.Failover.__default.MayStepDown(_0_s, (e).dtor_input))))) {
+      } else if (!(!((((_1_t).dtor_role).is_Follows) && (!(Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, ((_1_t).dtor_vote).dtor_candidate)))) || (((Reference.Models.Compiled.Failover.__default.Latest(e, ((_1_t).dtor_vote).dtor_candidate)).dtor_standing).is_Leading))) {
+        return Reference.Models.Compiled.Failover.Guard.create_FollowsOnlyLeaders();
+      } else if (!(((((_0_s).dtor_role).is_Leads) || (((((_0_s).dtor_stage) >= (new BigInteger(3))) && (((e).dtor_input).is_Received)) && (Reference.Models.Compiled.Failover.__default.IsHistory(((e).dtor_input).dtor_message)))) || (object.Equals((_1_t).dtor_own, (_0_s).dtor_own)))) {
+        return Reference.Models.Compiled.Failover.Guard.create_KeepsItsHistory();
+      } else if (!(!((((_0_s).dtor_role).is_Leads) && (!(((_1_t).dtor_role).is_Leads))) || ((((_0_s).dtor_spent) || ((_0_s).dtor_changing)) || (Reference.Models.Compiled.Failover.__default.MayStepDown(_0_s, (e).dtor_input))))) {
         return Reference.Models.Compiled.Failover.Guard.create_LeaderStays();
-      } else if (!(!((_1_t).dtor_refused) || (((_0_s).dtor_refused) || (((((e).dtor_input).is_Received) && ((((e).dtor_input).dtor_message).is_AckEpoch)) && (!((((e).dtor_input).dtor_message).dtor_promised)))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_CountsPromises();
-      } else if (!(!((((_0_s).dtor_role).is_Follows) && (((_1_t).dtor_role).is_Elects)) || ((((Reference.Models.Compiled.Failover.__default.HearsResignation(e)) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Disconnected(((_0_s).dtor_vote).dtor_candidate)))) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_0_s))))) || (((e).dtor_input).is_Overdue)))) {
+      } else if (!(!((((_0_s).dtor_role).is_Follows) && (Reference.Models.Compiled.Failover.__default.Leaves(e))) || ((((Reference.Models.Compiled.Failover.__default.HearsResignation(e)) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Disconnected(((_0_s).dtor_vote).dtor_candidate)))) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_0_s))))) || (((e).dtor_input).is_Overdue)))) {
         return Reference.Models.Compiled.Failover.Guard.create_FollowerStays();
-      } else if (!(!(Reference.Models.Compiled.Failover.__default.HearsResignation(e)) || (((_1_t).dtor_role).is_Elects))) {
+      } else if (!(!(Reference.Models.Compiled.Failover.__default.HearsResignation(e)) || (Reference.Models.Compiled.Failover.__default.Leaves(e)))) {
         return Reference.Models.Compiled.Failover.Guard.create_LeavesAFormerLeader();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -476,7 +518,7 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
       } else if (!(!((_4_now).Sign == 1) || ((((_3_was).Sign == 0) ? ((_4_now) == (BigInteger.One)) : (((!(Reference.Models.Compiled.Failover.__default.IsOdd(_3_was))) ? (((_3_was) <= (_4_now)) && ((_4_now) <= ((_3_was) + (BigInteger.One)))) : (((Reference.Models.Compiled.Failover.__default.Gets(e, p, (_3_was) + (BigInteger.One))) ? (((_3_was) < (_4_now)) && ((_4_now) <= ((_3_was) + (new BigInteger(2))))) : ((_4_now) == (_3_was)))))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_FollowerMovesOn();
-      } else if (!(!(((_1_t).dtor_role).is_Leads) || (((Reference.Models.Compiled.Failover.__default.IsOdd(_5_had)) ? (((_5_had) <= (_6_has)) && ((_6_has) <= ((_5_had) + (BigInteger.One)))) : ((((((_0_s).dtor_role).is_Leads) && (Reference.Models.Compiled.Failover.__default.Gets(e, p, (_5_had) + (BigInteger.One)))) ? (((_5_had) < (_6_has)) && ((_6_has) <= ((_5_had) + (new BigInteger(2))))) : ((_6_has) == (_5_had)))))))) {
+      } else if (!(!(((_1_t).dtor_role).is_Leads) || (((Reference.Models.Compiled.Failover.__default.IsOdd(_5_had)) ? (((_5_had) <= (_6_has)) && ((_6_has) <= ((_5_had) + (BigInteger.One)))) : (((((_5_had) == (new BigInteger(2))) && ((_0_s).dtor_copies)) ? ((_6_has) == (_5_had)) : ((((((_0_s).dtor_role).is_Leads) && (Reference.Models.Compiled.Failover.__default.Gets(e, p, (_5_had) + (BigInteger.One)))) ? (((_5_had) < (_6_has)) && ((_6_has) <= ((_5_had) + (new BigInteger(2))))) : ((_6_has) == (_5_had)))))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_LeaderMovesOn();
       } else if (!((!((Reference.Models.Compiled.Failover.__default.Owed(e, p)).Sign == 1) || (Dafny.Helpers.Id<Func<Dafny.ISequence<Reference.Models.Compiled.Failover._IMessage>, Reference.Models.Compiled.Failover._IStep, BigInteger, bool>>((_7_sent, _8_e, _9_p) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>((_7_sent).UniqueElements, false, (((_exists_var_0) => {
         Reference.Models.Compiled.Failover._IMessage _10_m = (Reference.Models.Compiled.Failover._IMessage)_exists_var_0;
@@ -497,7 +539,7 @@ namespace Reference.Models.Compiled.Failover {
         if (_source0.is_CEpoch) {
           BigInteger _0_accepted = _source0.dtor_accepted;
           bool _1_counts = _source0.dtor_counts;
-          return ((_0_accepted) == (((e).dtor_after).dtor_epoch)) && ((_1_counts) == (((e).dtor_after).dtor_hasVote));
+          return (((_0_accepted) == (((e).dtor_after).dtor_epoch)) && ((((e).dtor_after).dtor_epoch) >= ((((e).dtor_after).dtor_own).dtor_epoch))) && ((_1_counts) == (((e).dtor_after).dtor_hasVote));
         }
       }
       {
@@ -506,7 +548,7 @@ namespace Reference.Models.Compiled.Failover {
           Reference.Models.Compiled.Failover._IVote _3_history = _source0.dtor_history;
           Reference.Models.Compiled.Failover._IServer _4_s = (e).dtor_before;
           bool _5_isOld = ((((_4_s).dtor_stage) == (BigInteger.One)) && (Reference.Models.Compiled.Failover.__default.Gets(e, ((_4_s).dtor_vote).dtor_candidate, new BigInteger(2)))) && (((((e).dtor_input).dtor_message).dtor_epoch) <= ((_4_s).dtor_epoch));
-          return (!(Reference.Models.Compiled.Failover.__default.IsAhead(_3_history, ((e).dtor_after).dtor_own))) && (((_2_promised) || (_5_isOld)) || (!(((e).dtor_after).dtor_hasVote)));
+          return (Reference.Models.Compiled.Failover.__default.IsLevel(_3_history, ((e).dtor_after).dtor_own)) && (((_2_promised) || (_5_isOld)) || (!(((e).dtor_after).dtor_hasVote)));
         }
       }
       {
@@ -516,7 +558,7 @@ namespace Reference.Models.Compiled.Failover {
         }
       }
       {
-        return true;
+        return !(Reference.Models.Compiled.Failover.__default.IsHistory(m)) || (Reference.Models.Compiled.Failover.__default.Synchronizes((e).dtor_after));
       }
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeEpochs(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
@@ -529,8 +571,8 @@ namespace Reference.Models.Compiled.Failover {
       bool _5_acks = (((((e).dtor_input).is_Received) && ((((e).dtor_input).dtor_peer) == (p))) && ((((e).dtor_input).dtor_message).is_Ack)) && (((_2_was).dtor_stage) >= (new BigInteger(5)));
       if (!((_3_it).dtor_linked)) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
-      } else if (!(!(((((((_1_t).dtor_role).is_Leads) && ((_1_t).dtor_backsOff)) && (((_1_t).dtor_stage).Sign == 1)) && (!((((_0_s).dtor_role).is_Leads) && (((_0_s).dtor_stage).Sign == 1)))) && (Reference.Models.Compiled.Failover.__default.Supports(Reference.Models.Compiled.Failover.__default.Latest(e, p), _1_t))) || (((_3_it).dtor_stage).Sign == 1))) {
-        return Reference.Models.Compiled.Failover.Guard.create_AwaitsItsVoters();
+      } else if (!(!(((((_1_t).dtor_role).is_Leads) && (((_3_it).dtor_stage).Sign == 0)) && (((Reference.Models.Compiled.Failover.__default.Wins(e)) ? ((_0_s).dtor_backsOff) : (((_0_s).dtor_settling) && (!object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles()))))))) || (((((_1_t).dtor_stage).Sign == 0) && ((_1_t).dtor_settling)) && (!(Reference.Models.Compiled.Failover.__default.Wins(e)) || (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles())))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_AwaitsItsPeers();
       } else if (!((Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IStep, BigInteger, bool>>((_6_e, _7_p) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>(((Reference.Models.Compiled.Failover.__default.OutputTo(_6_e, _7_p)).dtor_sent).UniqueElements, true, (((_forall_var_0) => {
         Reference.Models.Compiled.Failover._IMessage _8_m = (Reference.Models.Compiled.Failover._IMessage)_forall_var_0;
         return !(((Reference.Models.Compiled.Failover.__default.OutputTo(_6_e, _7_p)).dtor_sent).Contains(_8_m)) || (Reference.Models.Compiled.Failover.__default.IsHonest(_6_e, _8_m));
@@ -549,6 +591,33 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
       }
     }
+    public static Reference.Models.Compiled.Failover._IGuard JudgeCatchUp(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
+    {
+      Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
+      Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
+      Reference.Models.Compiled.Failover._IPeer _2_was = Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_before, p);
+      Reference.Models.Compiled.Failover._IPeer _3_it = Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_after, p);
+      Dafny.ISequence<Reference.Models.Compiled.Failover._IMessage> _4_sent = (Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_sent;
+      bool _5_promises = (((((_2_was).dtor_stage) == (new BigInteger(2))) && (((_3_it).dtor_stage) == (new BigInteger(3)))) && (Reference.Models.Compiled.Failover.__default.Gets(e, p, new BigInteger(3)))) && ((((e).dtor_input).dtor_message).dtor_promised);
+      if (!(!(((_3_it).dtor_refused) && (!((_2_was).dtor_refused))) || ((((_2_was).dtor_stage) == (new BigInteger(2))) && (!(_5_promises) || (Reference.Models.Compiled.Failover.__default.IsAhead((((e).dtor_input).dtor_message).dtor_history, (_0_s).dtor_vote)))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_CountsPromises();
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Leads())) && (((_1_t).dtor_stage) == (BigInteger.One))) && (!(((e).dtor_input).is_Disconnected))) || ((!(Reference.Models.Compiled.Failover.__default.IsAhead((_0_s).dtor_recent, (_1_t).dtor_recent))) && (!(_5_promises) || (!(Reference.Models.Compiled.Failover.__default.IsAhead((((e).dtor_input).dtor_message).dtor_history, (_1_t).dtor_recent))))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_NotesTheMostRecent();
+      } else if (!(!((((_1_t).dtor_copies) && (!((_0_s).dtor_copies))) && (!((_1_t).dtor_changing))) || ((Reference.Models.Compiled.Failover.__default.IsQuorum(_1_t, Reference.Models.Compiled.Failover.Group.create_AtStage(new BigInteger(3)))) && (!(Reference.Models.Compiled.Failover.__default.IsQuorum(_1_t, Reference.Models.Compiled.Failover.Group.create_Willing())))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_CopiesForAReason();
+      } else if (!(!((Reference.Models.Compiled.Failover.__default.CopiesFrom(_1_t, p)) && (!((_0_s).dtor_copies))) || ((_4_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Fetch())))) {
+        return Reference.Models.Compiled.Failover.Guard.create_AsksForHistory();
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.StageUnder(_0_s, p)) == (new BigInteger(3))) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Received(p, Reference.Models.Compiled.Failover.Message.create_Fetch())))) || ((_4_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Copy(true))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_SendsItsHistory();
+      } else if (!(!(Reference.Models.Compiled.Failover.__default.CopiesFrom(_0_s, p)) || (((object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Received(p, Reference.Models.Compiled.Failover.Message.create_Copy(true)))) ? ((!(((_1_t).dtor_role).is_Leads)) && (Reference.Models.Compiled.Failover.__default.IsLevel((_1_t).dtor_own, (_0_s).dtor_recent))) : (!(((_1_t).dtor_role).is_Leads) || (((_1_t).dtor_copies) && (object.Equals((_1_t).dtor_recent, (_0_s).dtor_recent)))))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_FinishesTheCopy();
+      } else {
+        return Reference.Models.Compiled.Failover.Guard.create_Allowed();
+      }
+    }
+    public static bool IsSpare(Reference.Models.Compiled.Failover._IServer s) {
+      return ((new BigInteger(((s).dtor_voters).Count)) > (new BigInteger(2))) && (!((s).dtor_changing));
+    }
     public static Reference.Models.Compiled.Failover._IGuard JudgeDisk(Reference.Models.Compiled.Failover._IStep e) {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
@@ -557,7 +626,7 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_TracksItsWrites();
       } else if (!((!((_0_s).dtor_hasVote) || ((_1_t).dtor_hasVote)) && (!((_1_t).dtor_stalled) || (_2_hangs)))) {
         return Reference.Models.Compiled.Failover.Guard.create_Recovers();
-      } else if (!(!(_2_hangs) || (((_1_t).dtor_stalled) && (!((((_0_s).dtor_role).is_Elects) || ((((_0_s).dtor_stalled) && (((e).dtor_input).is_Overdue)) && ((new BigInteger(((_0_s).dtor_peers).Count)) > (new BigInteger(2))))) || (((_1_t).dtor_role).is_Elects))))) {
+      } else if (!(!(_2_hangs) || (((_1_t).dtor_stalled) && (!((((_0_s).dtor_role).is_Elects) || ((((_0_s).dtor_stalled) && (((e).dtor_input).is_Overdue)) && (Reference.Models.Compiled.Failover.__default.IsSpare(_0_s)))) || (((_1_t).dtor_role).is_Elects))))) {
         return Reference.Models.Compiled.Failover.Guard.create_Withdraws();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -567,7 +636,7 @@ namespace Reference.Models.Compiled.Failover {
       return ((Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Elects())) && (((((e).dtor_after).dtor_vote).dtor_candidate) == ((((e).dtor_before).dtor_vote).dtor_candidate))) && (!((((e).dtor_input).is_Told) && ((((e).dtor_input).dtor_peer) == ((((e).dtor_before).dtor_vote).dtor_candidate))));
     }
     public static bool IsNewTimeout(Reference.Models.Compiled.Failover._IStep e) {
-      return ((((e).dtor_before).dtor_role).is_Elects) || (!object.Equals(Reference.Models.Compiled.Failover.__default.TimeoutOf((e).dtor_after), Reference.Models.Compiled.Failover.__default.TimeoutOf((e).dtor_before)));
+      return (((((e).dtor_before).dtor_role).is_Elects) || (Reference.Models.Compiled.Failover.__default.Leaves(e))) || (!object.Equals(Reference.Models.Compiled.Failover.__default.TimeoutOf((e).dtor_after), Reference.Models.Compiled.Failover.__default.TimeoutOf((e).dtor_before)));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeTimers(Reference.Models.Compiled.Failover._IStep e) {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
@@ -578,13 +647,13 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_SetsResend();
       } else if (!(!(((_1_t).dtor_role).is_Elects) || (((_1_t).dtor_silence) <= (((Reference.Models.Compiled.Failover.__default.HearsNothing(e)) ? (((_0_s).dtor_silence) + (_2_ticks)) : (BigInteger.Zero)))))) {
         return Reference.Models.Compiled.Failover.Guard.create_CountsSilence();
-      } else if (!(!((((Reference.Models.Compiled.Failover.__default.HearsNothing(e)) && (Reference.Models.Compiled.Failover.__default.KeepsVote(e))) && (!(Reference.Models.Compiled.Failover.__default.IsCandidate(_0_s)))) && (((_0_s).dtor_patience).Sign == 1)) || (((((_1_t).dtor_silence) == (((_0_s).dtor_silence) + (_2_ticks))) && ((((_0_s).dtor_silence) + (_2_ticks)) <= ((_0_s).dtor_patience))) && (!(((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Resend())) || ((_2_ticks) == (BigInteger.One)))))) {
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.HearsNothing(e)) && ((((_0_s).dtor_vote).dtor_candidate) != ((_0_s).dtor_self))) && (((_0_s).dtor_patience).Sign == 1)) || (((((_1_t).dtor_silence) == (((_0_s).dtor_silence) + (_2_ticks))) && ((((_0_s).dtor_silence) + (_2_ticks)) <= ((_0_s).dtor_patience))) && (!(((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Resend())) || ((_2_ticks) == (BigInteger.One)))))) {
         return Reference.Models.Compiled.Failover.Guard.create_DropsSilentCandidate();
       } else if (!(!((!(((_1_t).dtor_role).is_Elects)) && (((Reference.Models.Compiled.Failover.__default.IsNewTimeout(e)) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_1_t))))) || (_3_isPinged))) || (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.__default.TimeoutOf(_1_t))))) {
         return Reference.Models.Compiled.Failover.Guard.create_SetsTimeout();
       } else if (!(!((!(((_1_t).dtor_role).is_Elects)) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.__default.TimeoutOf(_1_t)))) || ((Reference.Models.Compiled.Failover.__default.IsNewTimeout(e)) || (((((_1_t).dtor_role).is_Follows) ? (Reference.Models.Compiled.Failover.__default.IsFrom((e).dtor_input, ((_1_t).dtor_vote).dtor_candidate)) : (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_1_t))))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_PostponesForAReason();
-      } else if (!(!((!(((_0_s).dtor_role).is_Elects)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_0_s))))) || ((((_1_t).dtor_role).is_Elects) || ((Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(_0_s, Reference.Models.Compiled.Failover.Group.create_Alive())))))) {
+      } else if (!(!((!(((_0_s).dtor_role).is_Elects)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_0_s))))) || ((Reference.Models.Compiled.Failover.__default.Leaves(e)) || ((Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(_0_s, Reference.Models.Compiled.Failover.Group.create_Alive())))))) {
         return Reference.Models.Compiled.Failover.Guard.create_GivesUp();
       } else if (!(!((Reference.Models.Compiled.Failover.__default.IsEstablished(_1_t)) && ((!(Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s))) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Heartbeat()))))) || (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Heartbeat())))) {
         return Reference.Models.Compiled.Failover.Guard.create_SetsHeartbeat();
@@ -599,7 +668,7 @@ namespace Reference.Models.Compiled.Failover {
       Reference.Models.Compiled.Failover._IPeer _2_was = Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_before, p);
       Reference.Models.Compiled.Failover._IPeer _3_it = Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_after, p);
       bool _4_checks = (Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s)) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_QuorumCheck()));
-      if (!(!(((Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s)) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Heartbeat()))) && (((_3_it).dtor_stage).Sign == 1)) || (((Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Ping())))) {
+      if (!(!((((Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s)) && (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Heartbeat()))) && (((_3_it).dtor_stage).Sign == 1)) && (!((_0_s).dtor_changing))) || (((Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Ping())))) {
         return Reference.Models.Compiled.Failover.Guard.create_Pings();
       } else if (!(!((Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Received(p, Reference.Models.Compiled.Failover.Message.create_Ping())))) || (((Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Pong())))) {
         return Reference.Models.Compiled.Failover.Guard.create_AnswersPings();
@@ -617,7 +686,7 @@ namespace Reference.Models.Compiled.Failover {
       Reference.Models.Compiled.Failover._IPeer _3_it = Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_after, p);
       Dafny.ISequence<Reference.Models.Compiled.Failover._IMessage> _4_sent = (Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_sent;
       bool _5_leads = (Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s)) && (((_1_t).dtor_role).is_Leads);
-      bool _6_follows = (Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (((_1_t).dtor_role).is_Follows);
+      bool _6_follows = (Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (Reference.Models.Compiled.Failover.__default.IsFollower(_1_t, p));
       bool _7_gets = (((e).dtor_input).is_Received) && ((((e).dtor_input).dtor_peer) == (p));
       if (!(!((_5_leads) && (((e).dtor_input).is_Proposed)) || (((((_1_t).dtor_last) > ((_1_t).dtor_committed)) && (((e).dtor_written).Contains((_1_t).dtor_last))) && (!(((_3_it).dtor_stage) >= (new BigInteger(4))) || ((_4_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Propose((_1_t).dtor_last))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_Proposes();
@@ -649,14 +718,44 @@ namespace Reference.Models.Compiled.Failover {
       }
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeServer(Reference.Models.Compiled.Failover._IStep e) {
-      return Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeTerm(e), Reference.Models.Compiled.Failover.__default.JudgeVote(e), Reference.Models.Compiled.Failover.__default.JudgeWait(e)), Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeDisk(e), Reference.Models.Compiled.Failover.__default.JudgeTimers(e), Reference.Models.Compiled.Failover.__default.JudgeElector((e).dtor_after)), Reference.Models.Compiled.Failover.__default.JudgeRole((e).dtor_after));
+      Reference.Models.Compiled.Failover._IGuard _0_choice = ((((((e).dtor_after).dtor_role).is_Elects) || (Reference.Models.Compiled.Failover.__default.Wins(e))) ? (Reference.Models.Compiled.Failover.__default.JudgeChoice((e).dtor_after)) : (Reference.Models.Compiled.Failover.Guard.create_Allowed()));
+      return Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeTerm(e), _0_choice, Reference.Models.Compiled.Failover.__default.JudgeWait(e)), Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeDisk(e), Reference.Models.Compiled.Failover.__default.JudgeTimers(e), Reference.Models.Compiled.Failover.__default.JudgeElector((e).dtor_after)), Reference.Models.Compiled.Failover.__default.JudgeRole((e).dtor_after));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgePeer(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
     {
-      return Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeLink(e, p), Reference.Models.Compiled.Failover.__default.JudgeBallots(e, p), Reference.Models.Compiled.Failover.__default.JudgeJoining(e, p)), Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeEpochs(e, p), Reference.Models.Compiled.Failover.__default.JudgeHeartbeats(e, p), Reference.Models.Compiled.Failover.__default.JudgeBroadcast(e, p)), Reference.Models.Compiled.Failover.__default.JudgeEntry((e).dtor_after, p));
+      return Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeLink(e, p), Reference.Models.Compiled.Failover.__default.JudgeBallots(e, p), Reference.Models.Compiled.Failover.__default.JudgeJoining(e, p)), Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeEpochs(e, p), Reference.Models.Compiled.Failover.__default.JudgeHeartbeats(e, p), Reference.Models.Compiled.Failover.__default.JudgeBroadcast(e, p)), Reference.Models.Compiled.Failover.__default.First(Reference.Models.Compiled.Failover.__default.JudgeCatchUp(e, p), Reference.Models.Compiled.Failover.__default.JudgeEntry((e).dtor_after, p), Reference.Models.Compiled.Failover.Guard.create_Allowed()));
+    }
+    public static BigInteger Product(BigInteger n, BigInteger x)
+    {
+      BigInteger _0___accumulator = BigInteger.Zero;
+    TAIL_CALL_START: ;
+      if ((n).Sign == 0) {
+        return (BigInteger.Zero) + (_0___accumulator);
+      } else {
+        _0___accumulator = (x) + (_0___accumulator);
+        BigInteger _in0 = (n) - (BigInteger.One);
+        BigInteger _in1 = x;
+        n = _in0;
+        x = _in1;
+        goto TAIL_CALL_START;
+      }
+    }
+    public static BigInteger Attempt(Reference.Models.Compiled.Failover._ITimes t) {
+      return ((((t).dtor_reopen) + ((t).dtor_settle)) + ((new BigInteger(22)) * ((t).dtor_message))) + ((new BigInteger(10)) * ((t).dtor_write));
+    }
+    public static BigInteger AllAttempts(Reference.Models.Compiled.Failover._ITimes t, BigInteger voters, BigInteger servers)
+    {
+      return Reference.Models.Compiled.Failover.__default.Product(((voters) + (servers)) + (BigInteger.One), (new BigInteger(2)) * (Reference.Models.Compiled.Failover.__default.Attempt(t)));
+    }
+    public static bool AreRoomy(Reference.Models.Compiled.Failover._ITimes t, BigInteger patience, BigInteger voters, BigInteger servers)
+    {
+      return (((((((((t).dtor_message).Sign == 1) && (((t).dtor_write).Sign == 1)) && (((t).dtor_reopen).Sign == 1)) && ((((t).dtor_reopen) + ((new BigInteger(9)) * ((t).dtor_message))) < ((t).dtor_settle))) && ((((t).dtor_heartbeat) + ((new BigInteger(3)) * ((t).dtor_message))) < ((t).dtor_sync))) && (((((t).dtor_resend) + ((new BigInteger(5)) * ((t).dtor_message))) + ((t).dtor_write)) <= ((t).dtor_sync))) && (((Reference.Models.Compiled.Failover.__default.Attempt(t)) <= ((t).dtor_sync)) && (((t).dtor_sync) <= (Reference.Models.Compiled.Failover.__default.Product(patience, (t).dtor_resend))))) && ((Reference.Models.Compiled.Failover.__default.AllAttempts(t, voters, servers)) <= ((t).dtor_init));
     }
     public static Reference.Models.Compiled.Failover._IBallot NoBallot { get {
-      return Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Unknown(), BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.create(BigInteger.Zero, 0L, BigInteger.Zero));
+      return Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Unknown(), Reference.Models.Compiled.Failover.Vote.create(BigInteger.Zero, 0L, BigInteger.Zero));
+    } }
+    public static Reference.Models.Compiled.Failover._IPeer Stranger { get {
+      return Reference.Models.Compiled.Failover.Peer.create(false, Reference.Models.Compiled.Failover.__default.NoBallot, false, BigInteger.Zero, false, false, false, 0L);
     } }
   }
 
@@ -908,32 +1007,28 @@ namespace Reference.Models.Compiled.Failover {
   internal interface _IBallot {
     bool is_Ballot { get; }
     Reference.Models.Compiled.Failover._IStanding dtor_standing { get; }
-    BigInteger dtor_round { get; }
     Reference.Models.Compiled.Failover._IVote dtor_vote { get; }
     _IBallot DowncastClone();
   }
   internal class Ballot : _IBallot {
     public readonly Reference.Models.Compiled.Failover._IStanding _standing;
-    public readonly BigInteger _round;
     public readonly Reference.Models.Compiled.Failover._IVote _vote;
-    public Ballot(Reference.Models.Compiled.Failover._IStanding standing, BigInteger round, Reference.Models.Compiled.Failover._IVote vote) {
+    public Ballot(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote) {
       this._standing = standing;
-      this._round = round;
       this._vote = vote;
     }
     public _IBallot DowncastClone() {
       if (this is _IBallot dt) { return dt; }
-      return new Ballot(_standing, _round, _vote);
+      return new Ballot(_standing, _vote);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Ballot;
-      return oth != null && object.Equals(this._standing, oth._standing) && this._round == oth._round && object.Equals(this._vote, oth._vote);
+      return oth != null && object.Equals(this._standing, oth._standing) && object.Equals(this._vote, oth._vote);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 0;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._standing));
-      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._round));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._vote));
       return (int) hash;
     }
@@ -942,13 +1037,11 @@ namespace Reference.Models.Compiled.Failover {
       s += "(";
       s += Dafny.Helpers.ToString(this._standing);
       s += ", ";
-      s += Dafny.Helpers.ToString(this._round);
-      s += ", ";
       s += Dafny.Helpers.ToString(this._vote);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IBallot theDefault = create(Reference.Models.Compiled.Failover.Standing.Default(), BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default());
+    private static readonly Reference.Models.Compiled.Failover._IBallot theDefault = create(Reference.Models.Compiled.Failover.Standing.Default(), Reference.Models.Compiled.Failover.Vote.Default());
     public static Reference.Models.Compiled.Failover._IBallot Default() {
       return theDefault;
     }
@@ -956,21 +1049,16 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IBallot> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IBallot create(Reference.Models.Compiled.Failover._IStanding standing, BigInteger round, Reference.Models.Compiled.Failover._IVote vote) {
-      return new Ballot(standing, round, vote);
+    public static _IBallot create(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote) {
+      return new Ballot(standing, vote);
     }
-    public static _IBallot create_Ballot(Reference.Models.Compiled.Failover._IStanding standing, BigInteger round, Reference.Models.Compiled.Failover._IVote vote) {
-      return create(standing, round, vote);
+    public static _IBallot create_Ballot(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote) {
+      return create(standing, vote);
     }
     public bool is_Ballot { get { return true; } }
     public Reference.Models.Compiled.Failover._IStanding dtor_standing {
       get {
         return this._standing;
-      }
-    }
-    public BigInteger dtor_round {
-      get {
-        return this._round;
       }
     }
     public Reference.Models.Compiled.Failover._IVote dtor_vote {
@@ -993,12 +1081,15 @@ namespace Reference.Models.Compiled.Failover {
     bool is_Commit { get; }
     bool is_Ping { get; }
     bool is_Pong { get; }
+    bool is_Fetch { get; }
+    bool is_Copy { get; }
     BigInteger dtor_accepted { get; }
     bool dtor_counts { get; }
     BigInteger dtor_epoch { get; }
     bool dtor_promised { get; }
     Reference.Models.Compiled.Failover._IVote dtor_history { get; }
     long dtor_zxid { get; }
+    bool dtor_isLast { get; }
     _IMessage DowncastClone();
   }
   internal abstract class Message : _IMessage {
@@ -1048,6 +1139,12 @@ namespace Reference.Models.Compiled.Failover {
     public static _IMessage create_Pong() {
       return new Message_Pong();
     }
+    public static _IMessage create_Fetch() {
+      return new Message_Fetch();
+    }
+    public static _IMessage create_Copy(bool isLast) {
+      return new Message_Copy(isLast);
+    }
     public bool is_CEpoch { get { return this is Message_CEpoch; } }
     public bool is_NewEpoch { get { return this is Message_NewEpoch; } }
     public bool is_AckEpoch { get { return this is Message_AckEpoch; } }
@@ -1060,6 +1157,8 @@ namespace Reference.Models.Compiled.Failover {
     public bool is_Commit { get { return this is Message_Commit; } }
     public bool is_Ping { get { return this is Message_Ping; } }
     public bool is_Pong { get { return this is Message_Pong; } }
+    public bool is_Fetch { get { return this is Message_Fetch; } }
+    public bool is_Copy { get { return this is Message_Copy; } }
     public BigInteger dtor_accepted {
       get {
         var d = this;
@@ -1096,6 +1195,12 @@ namespace Reference.Models.Compiled.Failover {
         if (d is Message_Propose) { return ((Message_Propose)d)._zxid; }
         if (d is Message_Ack) { return ((Message_Ack)d)._zxid; }
         return ((Message_Commit)d)._zxid;
+      }
+    }
+    public bool dtor_isLast {
+      get {
+        var d = this;
+        return ((Message_Copy)d)._isLast;
       }
     }
     public abstract _IMessage DowncastClone();
@@ -1398,6 +1503,54 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
+  internal class Message_Fetch : Message {
+    public Message_Fetch() : base() {
+    }
+    public override _IMessage DowncastClone() {
+      if (this is _IMessage dt) { return dt; }
+      return new Message_Fetch();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Message_Fetch;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 12;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Message.Fetch";
+      return s;
+    }
+  }
+  internal class Message_Copy : Message {
+    public readonly bool _isLast;
+    public Message_Copy(bool isLast) : base() {
+      this._isLast = isLast;
+    }
+    public override _IMessage DowncastClone() {
+      if (this is _IMessage dt) { return dt; }
+      return new Message_Copy(_isLast);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Message_Copy;
+      return oth != null && this._isLast == oth._isLast;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 13;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._isLast));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Message.Copy";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._isLast);
+      s += ")";
+      return s;
+    }
+  }
 
   internal interface _IAlarm {
     bool is_Resend { get; }
@@ -1407,7 +1560,6 @@ namespace Reference.Models.Compiled.Failover {
     bool is_Heartbeat { get; }
     bool is_QuorumCheck { get; }
     bool is_LeaderSilent { get; }
-    bool is_Backoff { get; }
     _IAlarm DowncastClone();
   }
   internal abstract class Alarm : _IAlarm {
@@ -1442,9 +1594,6 @@ namespace Reference.Models.Compiled.Failover {
     public static _IAlarm create_LeaderSilent() {
       return new Alarm_LeaderSilent();
     }
-    public static _IAlarm create_Backoff() {
-      return new Alarm_Backoff();
-    }
     public bool is_Resend { get { return this is Alarm_Resend; } }
     public bool is_Settles { get { return this is Alarm_Settles; } }
     public bool is_Discovery { get { return this is Alarm_Discovery; } }
@@ -1452,7 +1601,6 @@ namespace Reference.Models.Compiled.Failover {
     public bool is_Heartbeat { get { return this is Alarm_Heartbeat; } }
     public bool is_QuorumCheck { get { return this is Alarm_QuorumCheck; } }
     public bool is_LeaderSilent { get { return this is Alarm_LeaderSilent; } }
-    public bool is_Backoff { get { return this is Alarm_Backoff; } }
     public static System.Collections.Generic.IEnumerable<_IAlarm> AllSingletonConstructors {
       get {
         yield return Alarm.create_Resend();
@@ -1462,7 +1610,6 @@ namespace Reference.Models.Compiled.Failover {
         yield return Alarm.create_Heartbeat();
         yield return Alarm.create_QuorumCheck();
         yield return Alarm.create_LeaderSilent();
-        yield return Alarm.create_Backoff();
       }
     }
     public abstract _IAlarm DowncastClone();
@@ -1614,69 +1761,56 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Alarm_Backoff : Alarm {
-    public Alarm_Backoff() : base() {
-    }
-    public override _IAlarm DowncastClone() {
-      if (this is _IAlarm dt) { return dt; }
-      return new Alarm_Backoff();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Alarm_Backoff;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 7;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Alarm.Backoff";
-      return s;
-    }
-  }
 
   internal interface _IPeer {
     bool is_Peer { get; }
     bool dtor_linked { get; }
     Reference.Models.Compiled.Failover._IBallot dtor_ballot { get; }
+    bool dtor_steady { get; }
     BigInteger dtor_stage { get; }
     bool dtor_counts { get; }
     bool dtor_alive { get; }
+    bool dtor_refused { get; }
     long dtor_position { get; }
     _IPeer DowncastClone();
   }
   internal class Peer : _IPeer {
     public readonly bool _linked;
     public readonly Reference.Models.Compiled.Failover._IBallot _ballot;
+    public readonly bool _steady;
     public readonly BigInteger _stage;
     public readonly bool _counts;
     public readonly bool _alive;
+    public readonly bool _refused;
     public readonly long _position;
-    public Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, BigInteger stage, bool counts, bool alive, long position) {
+    public Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position) {
       this._linked = linked;
       this._ballot = ballot;
+      this._steady = steady;
       this._stage = stage;
       this._counts = counts;
       this._alive = alive;
+      this._refused = refused;
       this._position = position;
     }
     public _IPeer DowncastClone() {
       if (this is _IPeer dt) { return dt; }
-      return new Peer(_linked, _ballot, _stage, _counts, _alive, _position);
+      return new Peer(_linked, _ballot, _steady, _stage, _counts, _alive, _refused, _position);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Peer;
-      return oth != null && this._linked == oth._linked && object.Equals(this._ballot, oth._ballot) && this._stage == oth._stage && this._counts == oth._counts && this._alive == oth._alive && this._position == oth._position;
+      return oth != null && this._linked == oth._linked && object.Equals(this._ballot, oth._ballot) && this._steady == oth._steady && this._stage == oth._stage && this._counts == oth._counts && this._alive == oth._alive && this._refused == oth._refused && this._position == oth._position;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 0;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._linked));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._ballot));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._steady));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._stage));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._counts));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._alive));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._refused));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._position));
       return (int) hash;
     }
@@ -1687,17 +1821,21 @@ namespace Reference.Models.Compiled.Failover {
       s += ", ";
       s += Dafny.Helpers.ToString(this._ballot);
       s += ", ";
+      s += Dafny.Helpers.ToString(this._steady);
+      s += ", ";
       s += Dafny.Helpers.ToString(this._stage);
       s += ", ";
       s += Dafny.Helpers.ToString(this._counts);
       s += ", ";
       s += Dafny.Helpers.ToString(this._alive);
       s += ", ";
+      s += Dafny.Helpers.ToString(this._refused);
+      s += ", ";
       s += Dafny.Helpers.ToString(this._position);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IPeer theDefault = create(false, Reference.Models.Compiled.Failover.Ballot.Default(), BigInteger.Zero, false, false, 0);
+    private static readonly Reference.Models.Compiled.Failover._IPeer theDefault = create(false, Reference.Models.Compiled.Failover.Ballot.Default(), false, BigInteger.Zero, false, false, false, 0);
     public static Reference.Models.Compiled.Failover._IPeer Default() {
       return theDefault;
     }
@@ -1705,11 +1843,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IPeer> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IPeer create(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, BigInteger stage, bool counts, bool alive, long position) {
-      return new Peer(linked, ballot, stage, counts, alive, position);
+    public static _IPeer create(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position) {
+      return new Peer(linked, ballot, steady, stage, counts, alive, refused, position);
     }
-    public static _IPeer create_Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, BigInteger stage, bool counts, bool alive, long position) {
-      return create(linked, ballot, stage, counts, alive, position);
+    public static _IPeer create_Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position) {
+      return create(linked, ballot, steady, stage, counts, alive, refused, position);
     }
     public bool is_Peer { get { return true; } }
     public bool dtor_linked {
@@ -1720,6 +1858,11 @@ namespace Reference.Models.Compiled.Failover {
     public Reference.Models.Compiled.Failover._IBallot dtor_ballot {
       get {
         return this._ballot;
+      }
+    }
+    public bool dtor_steady {
+      get {
+        return this._steady;
       }
     }
     public BigInteger dtor_stage {
@@ -1735,6 +1878,11 @@ namespace Reference.Models.Compiled.Failover {
     public bool dtor_alive {
       get {
         return this._alive;
+      }
+    }
+    public bool dtor_refused {
+      get {
+        return this._refused;
       }
     }
     public long dtor_position {
@@ -1849,12 +1997,13 @@ namespace Reference.Models.Compiled.Failover {
   internal interface _IServer {
     bool is_Server { get; }
     BigInteger dtor_self { get; }
-    bool dtor_bounded { get; }
+    Dafny.ISet<BigInteger> dtor_voters { get; }
+    bool dtor_changing { get; }
+    bool dtor_observes { get; }
     BigInteger dtor_patience { get; }
     Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> dtor_peers { get; }
     Reference.Models.Compiled.Failover._IRole dtor_role { get; }
     BigInteger dtor_stage { get; }
-    BigInteger dtor_round { get; }
     Reference.Models.Compiled.Failover._IVote dtor_vote { get; }
     Reference.Models.Compiled.Failover._IVote dtor_own { get; }
     BigInteger dtor_silence { get; }
@@ -1865,7 +2014,8 @@ namespace Reference.Models.Compiled.Failover {
     BigInteger dtor_writes { get; }
     BigInteger dtor_awaited { get; }
     BigInteger dtor_epoch { get; }
-    bool dtor_refused { get; }
+    Reference.Models.Compiled.Failover._IVote dtor_recent { get; }
+    bool dtor_copies { get; }
     bool dtor_spent { get; }
     long dtor_last { get; }
     long dtor_committed { get; }
@@ -1873,12 +2023,13 @@ namespace Reference.Models.Compiled.Failover {
   }
   internal class Server : _IServer {
     public readonly BigInteger _self;
-    public readonly bool _bounded;
+    public readonly Dafny.ISet<BigInteger> _voters;
+    public readonly bool _changing;
+    public readonly bool _observes;
     public readonly BigInteger _patience;
     public readonly Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> _peers;
     public readonly Reference.Models.Compiled.Failover._IRole _role;
     public readonly BigInteger _stage;
-    public readonly BigInteger _round;
     public readonly Reference.Models.Compiled.Failover._IVote _vote;
     public readonly Reference.Models.Compiled.Failover._IVote _own;
     public readonly BigInteger _silence;
@@ -1889,18 +2040,20 @@ namespace Reference.Models.Compiled.Failover {
     public readonly BigInteger _writes;
     public readonly BigInteger _awaited;
     public readonly BigInteger _epoch;
-    public readonly bool _refused;
+    public readonly Reference.Models.Compiled.Failover._IVote _recent;
+    public readonly bool _copies;
     public readonly bool _spent;
     public readonly long _last;
     public readonly long _committed;
-    public Server(BigInteger self, bool bounded, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, BigInteger round, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, bool refused, bool spent, long last, long committed) {
+    public Server(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed) {
       this._self = self;
-      this._bounded = bounded;
+      this._voters = voters;
+      this._changing = changing;
+      this._observes = observes;
       this._patience = patience;
       this._peers = peers;
       this._role = role;
       this._stage = stage;
-      this._round = round;
       this._vote = vote;
       this._own = own;
       this._silence = silence;
@@ -1911,29 +2064,31 @@ namespace Reference.Models.Compiled.Failover {
       this._writes = writes;
       this._awaited = awaited;
       this._epoch = epoch;
-      this._refused = refused;
+      this._recent = recent;
+      this._copies = copies;
       this._spent = spent;
       this._last = last;
       this._committed = committed;
     }
     public _IServer DowncastClone() {
       if (this is _IServer dt) { return dt; }
-      return new Server(_self, _bounded, _patience, _peers, _role, _stage, _round, _vote, _own, _silence, _settling, _backsOff, _hasVote, _stalled, _writes, _awaited, _epoch, _refused, _spent, _last, _committed);
+      return new Server(_self, _voters, _changing, _observes, _patience, _peers, _role, _stage, _vote, _own, _silence, _settling, _backsOff, _hasVote, _stalled, _writes, _awaited, _epoch, _recent, _copies, _spent, _last, _committed);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Server;
-      return oth != null && this._self == oth._self && this._bounded == oth._bounded && this._patience == oth._patience && object.Equals(this._peers, oth._peers) && object.Equals(this._role, oth._role) && this._stage == oth._stage && this._round == oth._round && object.Equals(this._vote, oth._vote) && object.Equals(this._own, oth._own) && this._silence == oth._silence && this._settling == oth._settling && this._backsOff == oth._backsOff && this._hasVote == oth._hasVote && this._stalled == oth._stalled && this._writes == oth._writes && this._awaited == oth._awaited && this._epoch == oth._epoch && this._refused == oth._refused && this._spent == oth._spent && this._last == oth._last && this._committed == oth._committed;
+      return oth != null && this._self == oth._self && object.Equals(this._voters, oth._voters) && this._changing == oth._changing && this._observes == oth._observes && this._patience == oth._patience && object.Equals(this._peers, oth._peers) && object.Equals(this._role, oth._role) && this._stage == oth._stage && object.Equals(this._vote, oth._vote) && object.Equals(this._own, oth._own) && this._silence == oth._silence && this._settling == oth._settling && this._backsOff == oth._backsOff && this._hasVote == oth._hasVote && this._stalled == oth._stalled && this._writes == oth._writes && this._awaited == oth._awaited && this._epoch == oth._epoch && object.Equals(this._recent, oth._recent) && this._copies == oth._copies && this._spent == oth._spent && this._last == oth._last && this._committed == oth._committed;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 0;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._self));
-      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._bounded));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._voters));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._changing));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._observes));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._patience));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._peers));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._role));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._stage));
-      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._round));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._vote));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._own));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._silence));
@@ -1944,7 +2099,8 @@ namespace Reference.Models.Compiled.Failover {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._writes));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._awaited));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
-      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._refused));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._recent));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._copies));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._spent));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._last));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._committed));
@@ -1955,7 +2111,11 @@ namespace Reference.Models.Compiled.Failover {
       s += "(";
       s += Dafny.Helpers.ToString(this._self);
       s += ", ";
-      s += Dafny.Helpers.ToString(this._bounded);
+      s += Dafny.Helpers.ToString(this._voters);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._changing);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._observes);
       s += ", ";
       s += Dafny.Helpers.ToString(this._patience);
       s += ", ";
@@ -1964,8 +2124,6 @@ namespace Reference.Models.Compiled.Failover {
       s += Dafny.Helpers.ToString(this._role);
       s += ", ";
       s += Dafny.Helpers.ToString(this._stage);
-      s += ", ";
-      s += Dafny.Helpers.ToString(this._round);
       s += ", ";
       s += Dafny.Helpers.ToString(this._vote);
       s += ", ";
@@ -1987,7 +2145,9 @@ namespace Reference.Models.Compiled.Failover {
       s += ", ";
       s += Dafny.Helpers.ToString(this._epoch);
       s += ", ";
-      s += Dafny.Helpers.ToString(this._refused);
+      s += Dafny.Helpers.ToString(this._recent);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._copies);
       s += ", ";
       s += Dafny.Helpers.ToString(this._spent);
       s += ", ";
@@ -1997,7 +2157,7 @@ namespace Reference.Models.Compiled.Failover {
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IServer theDefault = create(BigInteger.Zero, false, BigInteger.Zero, Dafny.Sequence<Reference.Models.Compiled.Failover._IPeer>.Empty, Reference.Models.Compiled.Failover.Role.Default(), BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), Reference.Models.Compiled.Failover.Vote.Default(), BigInteger.Zero, false, false, false, false, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, false, false, 0, 0);
+    private static readonly Reference.Models.Compiled.Failover._IServer theDefault = create(BigInteger.Zero, Dafny.Set<BigInteger>.Empty, false, false, BigInteger.Zero, Dafny.Sequence<Reference.Models.Compiled.Failover._IPeer>.Empty, Reference.Models.Compiled.Failover.Role.Default(), BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), Reference.Models.Compiled.Failover.Vote.Default(), BigInteger.Zero, false, false, false, false, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), false, false, 0, 0);
     public static Reference.Models.Compiled.Failover._IServer Default() {
       return theDefault;
     }
@@ -2005,11 +2165,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IServer> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IServer create(BigInteger self, bool bounded, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, BigInteger round, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, bool refused, bool spent, long last, long committed) {
-      return new Server(self, bounded, patience, peers, role, stage, round, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, refused, spent, last, committed);
+    public static _IServer create(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed) {
+      return new Server(self, voters, changing, observes, patience, peers, role, stage, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, recent, copies, spent, last, committed);
     }
-    public static _IServer create_Server(BigInteger self, bool bounded, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, BigInteger round, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, bool refused, bool spent, long last, long committed) {
-      return create(self, bounded, patience, peers, role, stage, round, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, refused, spent, last, committed);
+    public static _IServer create_Server(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed) {
+      return create(self, voters, changing, observes, patience, peers, role, stage, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, recent, copies, spent, last, committed);
     }
     public bool is_Server { get { return true; } }
     public BigInteger dtor_self {
@@ -2017,9 +2177,19 @@ namespace Reference.Models.Compiled.Failover {
         return this._self;
       }
     }
-    public bool dtor_bounded {
+    public Dafny.ISet<BigInteger> dtor_voters {
       get {
-        return this._bounded;
+        return this._voters;
+      }
+    }
+    public bool dtor_changing {
+      get {
+        return this._changing;
+      }
+    }
+    public bool dtor_observes {
+      get {
+        return this._observes;
       }
     }
     public BigInteger dtor_patience {
@@ -2040,11 +2210,6 @@ namespace Reference.Models.Compiled.Failover {
     public BigInteger dtor_stage {
       get {
         return this._stage;
-      }
-    }
-    public BigInteger dtor_round {
-      get {
-        return this._round;
       }
     }
     public Reference.Models.Compiled.Failover._IVote dtor_vote {
@@ -2097,9 +2262,14 @@ namespace Reference.Models.Compiled.Failover {
         return this._epoch;
       }
     }
-    public bool dtor_refused {
+    public Reference.Models.Compiled.Failover._IVote dtor_recent {
       get {
-        return this._refused;
+        return this._recent;
+      }
+    }
+    public bool dtor_copies {
+      get {
+        return this._copies;
       }
     }
     public bool dtor_spent {
@@ -2676,20 +2846,22 @@ namespace Reference.Models.Compiled.Failover {
   }
 
   internal interface _IGroup {
-    bool is_Voters { get; }
+    bool is_Linked { get; }
+    bool is_Able { get; }
+    bool is_Supporters { get; }
+    bool is_Steady { get; }
     bool is_Backers { get; }
-    bool is_FollowersOf { get; }
+    bool is_Willing { get; }
     bool is_AtStage { get; }
     bool is_Alive { get; }
     bool is_Uncommitted { get; }
-    BigInteger dtor_leader { get; }
     BigInteger dtor_stage { get; }
     _IGroup DowncastClone();
   }
   internal abstract class Group : _IGroup {
     public Group() {
     }
-    private static readonly Reference.Models.Compiled.Failover._IGroup theDefault = create_Voters();
+    private static readonly Reference.Models.Compiled.Failover._IGroup theDefault = create_Linked();
     public static Reference.Models.Compiled.Failover._IGroup Default() {
       return theDefault;
     }
@@ -2697,14 +2869,23 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IGroup> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IGroup create_Voters() {
-      return new Group_Voters();
+    public static _IGroup create_Linked() {
+      return new Group_Linked();
+    }
+    public static _IGroup create_Able() {
+      return new Group_Able();
+    }
+    public static _IGroup create_Supporters() {
+      return new Group_Supporters();
+    }
+    public static _IGroup create_Steady() {
+      return new Group_Steady();
     }
     public static _IGroup create_Backers() {
       return new Group_Backers();
     }
-    public static _IGroup create_FollowersOf(BigInteger leader) {
-      return new Group_FollowersOf(leader);
+    public static _IGroup create_Willing() {
+      return new Group_Willing();
     }
     public static _IGroup create_AtStage(BigInteger stage) {
       return new Group_AtStage(stage);
@@ -2715,18 +2896,15 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGroup create_Uncommitted() {
       return new Group_Uncommitted();
     }
-    public bool is_Voters { get { return this is Group_Voters; } }
+    public bool is_Linked { get { return this is Group_Linked; } }
+    public bool is_Able { get { return this is Group_Able; } }
+    public bool is_Supporters { get { return this is Group_Supporters; } }
+    public bool is_Steady { get { return this is Group_Steady; } }
     public bool is_Backers { get { return this is Group_Backers; } }
-    public bool is_FollowersOf { get { return this is Group_FollowersOf; } }
+    public bool is_Willing { get { return this is Group_Willing; } }
     public bool is_AtStage { get { return this is Group_AtStage; } }
     public bool is_Alive { get { return this is Group_Alive; } }
     public bool is_Uncommitted { get { return this is Group_Uncommitted; } }
-    public BigInteger dtor_leader {
-      get {
-        var d = this;
-        return ((Group_FollowersOf)d)._leader;
-      }
-    }
     public BigInteger dtor_stage {
       get {
         var d = this;
@@ -2735,15 +2913,15 @@ namespace Reference.Models.Compiled.Failover {
     }
     public abstract _IGroup DowncastClone();
   }
-  internal class Group_Voters : Group {
-    public Group_Voters() : base() {
+  internal class Group_Linked : Group {
+    public Group_Linked() : base() {
     }
     public override _IGroup DowncastClone() {
       if (this is _IGroup dt) { return dt; }
-      return new Group_Voters();
+      return new Group_Linked();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Group_Voters;
+      var oth = other as Reference.Models.Compiled.Failover.Group_Linked;
       return oth != null;
     }
     public override int GetHashCode() {
@@ -2752,7 +2930,70 @@ namespace Reference.Models.Compiled.Failover {
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Group.Voters";
+      string s = "Failover.Group.Linked";
+      return s;
+    }
+  }
+  internal class Group_Able : Group {
+    public Group_Able() : base() {
+    }
+    public override _IGroup DowncastClone() {
+      if (this is _IGroup dt) { return dt; }
+      return new Group_Able();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Group_Able;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 1;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Group.Able";
+      return s;
+    }
+  }
+  internal class Group_Supporters : Group {
+    public Group_Supporters() : base() {
+    }
+    public override _IGroup DowncastClone() {
+      if (this is _IGroup dt) { return dt; }
+      return new Group_Supporters();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Group_Supporters;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 2;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Group.Supporters";
+      return s;
+    }
+  }
+  internal class Group_Steady : Group {
+    public Group_Steady() : base() {
+    }
+    public override _IGroup DowncastClone() {
+      if (this is _IGroup dt) { return dt; }
+      return new Group_Steady();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Group_Steady;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 3;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Group.Steady";
       return s;
     }
   }
@@ -2769,7 +3010,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 1;
+      hash = ((hash << 5) + hash) + 4;
       return (int) hash;
     }
     public override string ToString() {
@@ -2777,30 +3018,24 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Group_FollowersOf : Group {
-    public readonly BigInteger _leader;
-    public Group_FollowersOf(BigInteger leader) : base() {
-      this._leader = leader;
+  internal class Group_Willing : Group {
+    public Group_Willing() : base() {
     }
     public override _IGroup DowncastClone() {
       if (this is _IGroup dt) { return dt; }
-      return new Group_FollowersOf(_leader);
+      return new Group_Willing();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Group_FollowersOf;
-      return oth != null && this._leader == oth._leader;
+      var oth = other as Reference.Models.Compiled.Failover.Group_Willing;
+      return oth != null;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 2;
-      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._leader));
+      hash = ((hash << 5) + hash) + 5;
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Group.FollowersOf";
-      s += "(";
-      s += Dafny.Helpers.ToString(this._leader);
-      s += ")";
+      string s = "Failover.Group.Willing";
       return s;
     }
   }
@@ -2819,7 +3054,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 3;
+      hash = ((hash << 5) + hash) + 6;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._stage));
       return (int) hash;
     }
@@ -2844,7 +3079,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 4;
+      hash = ((hash << 5) + hash) + 7;
       return (int) hash;
     }
     public override string ToString() {
@@ -2865,7 +3100,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 5;
+      hash = ((hash << 5) + hash) + 8;
       return (int) hash;
     }
     public override string ToString() {
@@ -2876,17 +3111,19 @@ namespace Reference.Models.Compiled.Failover {
 
   internal interface _IGuard {
     bool is_Allowed { get; }
-    bool is_VotesForReachable { get; }
-    bool is_FollowsItsCandidate { get; }
+    bool is_JoinsALeader { get; }
+    bool is_VotesForACandidate { get; }
+    bool is_StandsWithAQuorum { get; }
+    bool is_VotesForTheBest { get; }
     bool is_AwaitsLateVotes { get; }
-    bool is_AwaitsUnanimity { get; }
+    bool is_WaitsWithAQuorum { get; }
     bool is_KnowsItsLeader { get; }
     bool is_KeepsAQuorum { get; }
     bool is_GoesOnWithAQuorum { get; }
+    bool is_CopiesFromAFollower { get; }
     bool is_AnswersItsLeader { get; }
     bool is_CommitsAtOnce { get; }
     bool is_ForgetsClosedLinks { get; }
-    bool is_JoinsALeader { get; }
     bool is_AnswersFollowers { get; }
     bool is_KnowsItsLinks { get; }
     bool is_ClosesForAReason { get; }
@@ -2894,32 +3131,33 @@ namespace Reference.Models.Compiled.Failover {
     bool is_AnnouncesChanges { get; }
     bool is_AnnouncesTheTruth { get; }
     bool is_RepeatsItsVote { get; }
-    bool is_AnswersVoters { get; }
     bool is_RemembersBallots { get; }
-    bool is_NeverVotesLower { get; }
-    bool is_AdoptsBetterVotes { get; }
-    bool is_ChangesVoteForAReason { get; }
-    bool is_FollowsOnlyLeaders { get; }
-    bool is_KeepsItsHistory { get; }
     bool is_BacksOff { get; }
     bool is_KeepsBackingOff { get; }
     bool is_LeadsAfterItsWait { get; }
     bool is_RestartsItsWait { get; }
-    bool is_SetsTheWait { get; }
+    bool is_KeepsItsWait { get; }
     bool is_EndsTheWait { get; }
     bool is_KeepsItsRole { get; }
+    bool is_FollowsOnlyLeaders { get; }
+    bool is_KeepsItsHistory { get; }
     bool is_LeaderStays { get; }
-    bool is_CountsPromises { get; }
     bool is_FollowerStays { get; }
     bool is_LeavesAFormerLeader { get; }
     bool is_FollowerMovesOn { get; }
     bool is_LeaderMovesOn { get; }
     bool is_SendsTheNextMessage { get; }
-    bool is_AwaitsItsVoters { get; }
+    bool is_AwaitsItsPeers { get; }
     bool is_ReportsItsPast { get; }
     bool is_ChoosesALaterEpoch { get; }
     bool is_CountsVoters { get; }
     bool is_AnnouncesItsVote { get; }
+    bool is_CountsPromises { get; }
+    bool is_NotesTheMostRecent { get; }
+    bool is_CopiesForAReason { get; }
+    bool is_AsksForHistory { get; }
+    bool is_SendsItsHistory { get; }
+    bool is_FinishesTheCopy { get; }
     bool is_TracksItsWrites { get; }
     bool is_Recovers { get; }
     bool is_Withdraws { get; }
@@ -2955,17 +3193,23 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_Allowed() {
       return new Guard_Allowed();
     }
-    public static _IGuard create_VotesForReachable() {
-      return new Guard_VotesForReachable();
+    public static _IGuard create_JoinsALeader() {
+      return new Guard_JoinsALeader();
     }
-    public static _IGuard create_FollowsItsCandidate() {
-      return new Guard_FollowsItsCandidate();
+    public static _IGuard create_VotesForACandidate() {
+      return new Guard_VotesForACandidate();
+    }
+    public static _IGuard create_StandsWithAQuorum() {
+      return new Guard_StandsWithAQuorum();
+    }
+    public static _IGuard create_VotesForTheBest() {
+      return new Guard_VotesForTheBest();
     }
     public static _IGuard create_AwaitsLateVotes() {
       return new Guard_AwaitsLateVotes();
     }
-    public static _IGuard create_AwaitsUnanimity() {
-      return new Guard_AwaitsUnanimity();
+    public static _IGuard create_WaitsWithAQuorum() {
+      return new Guard_WaitsWithAQuorum();
     }
     public static _IGuard create_KnowsItsLeader() {
       return new Guard_KnowsItsLeader();
@@ -2976,6 +3220,9 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_GoesOnWithAQuorum() {
       return new Guard_GoesOnWithAQuorum();
     }
+    public static _IGuard create_CopiesFromAFollower() {
+      return new Guard_CopiesFromAFollower();
+    }
     public static _IGuard create_AnswersItsLeader() {
       return new Guard_AnswersItsLeader();
     }
@@ -2984,9 +3231,6 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static _IGuard create_ForgetsClosedLinks() {
       return new Guard_ForgetsClosedLinks();
-    }
-    public static _IGuard create_JoinsALeader() {
-      return new Guard_JoinsALeader();
     }
     public static _IGuard create_AnswersFollowers() {
       return new Guard_AnswersFollowers();
@@ -3009,26 +3253,8 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_RepeatsItsVote() {
       return new Guard_RepeatsItsVote();
     }
-    public static _IGuard create_AnswersVoters() {
-      return new Guard_AnswersVoters();
-    }
     public static _IGuard create_RemembersBallots() {
       return new Guard_RemembersBallots();
-    }
-    public static _IGuard create_NeverVotesLower() {
-      return new Guard_NeverVotesLower();
-    }
-    public static _IGuard create_AdoptsBetterVotes() {
-      return new Guard_AdoptsBetterVotes();
-    }
-    public static _IGuard create_ChangesVoteForAReason() {
-      return new Guard_ChangesVoteForAReason();
-    }
-    public static _IGuard create_FollowsOnlyLeaders() {
-      return new Guard_FollowsOnlyLeaders();
-    }
-    public static _IGuard create_KeepsItsHistory() {
-      return new Guard_KeepsItsHistory();
     }
     public static _IGuard create_BacksOff() {
       return new Guard_BacksOff();
@@ -3042,8 +3268,8 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_RestartsItsWait() {
       return new Guard_RestartsItsWait();
     }
-    public static _IGuard create_SetsTheWait() {
-      return new Guard_SetsTheWait();
+    public static _IGuard create_KeepsItsWait() {
+      return new Guard_KeepsItsWait();
     }
     public static _IGuard create_EndsTheWait() {
       return new Guard_EndsTheWait();
@@ -3051,11 +3277,14 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_KeepsItsRole() {
       return new Guard_KeepsItsRole();
     }
+    public static _IGuard create_FollowsOnlyLeaders() {
+      return new Guard_FollowsOnlyLeaders();
+    }
+    public static _IGuard create_KeepsItsHistory() {
+      return new Guard_KeepsItsHistory();
+    }
     public static _IGuard create_LeaderStays() {
       return new Guard_LeaderStays();
-    }
-    public static _IGuard create_CountsPromises() {
-      return new Guard_CountsPromises();
     }
     public static _IGuard create_FollowerStays() {
       return new Guard_FollowerStays();
@@ -3072,8 +3301,8 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_SendsTheNextMessage() {
       return new Guard_SendsTheNextMessage();
     }
-    public static _IGuard create_AwaitsItsVoters() {
-      return new Guard_AwaitsItsVoters();
+    public static _IGuard create_AwaitsItsPeers() {
+      return new Guard_AwaitsItsPeers();
     }
     public static _IGuard create_ReportsItsPast() {
       return new Guard_ReportsItsPast();
@@ -3086,6 +3315,24 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static _IGuard create_AnnouncesItsVote() {
       return new Guard_AnnouncesItsVote();
+    }
+    public static _IGuard create_CountsPromises() {
+      return new Guard_CountsPromises();
+    }
+    public static _IGuard create_NotesTheMostRecent() {
+      return new Guard_NotesTheMostRecent();
+    }
+    public static _IGuard create_CopiesForAReason() {
+      return new Guard_CopiesForAReason();
+    }
+    public static _IGuard create_AsksForHistory() {
+      return new Guard_AsksForHistory();
+    }
+    public static _IGuard create_SendsItsHistory() {
+      return new Guard_SendsItsHistory();
+    }
+    public static _IGuard create_FinishesTheCopy() {
+      return new Guard_FinishesTheCopy();
     }
     public static _IGuard create_TracksItsWrites() {
       return new Guard_TracksItsWrites();
@@ -3145,17 +3392,19 @@ namespace Reference.Models.Compiled.Failover {
       return new Guard_AppliesCommits();
     }
     public bool is_Allowed { get { return this is Guard_Allowed; } }
-    public bool is_VotesForReachable { get { return this is Guard_VotesForReachable; } }
-    public bool is_FollowsItsCandidate { get { return this is Guard_FollowsItsCandidate; } }
+    public bool is_JoinsALeader { get { return this is Guard_JoinsALeader; } }
+    public bool is_VotesForACandidate { get { return this is Guard_VotesForACandidate; } }
+    public bool is_StandsWithAQuorum { get { return this is Guard_StandsWithAQuorum; } }
+    public bool is_VotesForTheBest { get { return this is Guard_VotesForTheBest; } }
     public bool is_AwaitsLateVotes { get { return this is Guard_AwaitsLateVotes; } }
-    public bool is_AwaitsUnanimity { get { return this is Guard_AwaitsUnanimity; } }
+    public bool is_WaitsWithAQuorum { get { return this is Guard_WaitsWithAQuorum; } }
     public bool is_KnowsItsLeader { get { return this is Guard_KnowsItsLeader; } }
     public bool is_KeepsAQuorum { get { return this is Guard_KeepsAQuorum; } }
     public bool is_GoesOnWithAQuorum { get { return this is Guard_GoesOnWithAQuorum; } }
+    public bool is_CopiesFromAFollower { get { return this is Guard_CopiesFromAFollower; } }
     public bool is_AnswersItsLeader { get { return this is Guard_AnswersItsLeader; } }
     public bool is_CommitsAtOnce { get { return this is Guard_CommitsAtOnce; } }
     public bool is_ForgetsClosedLinks { get { return this is Guard_ForgetsClosedLinks; } }
-    public bool is_JoinsALeader { get { return this is Guard_JoinsALeader; } }
     public bool is_AnswersFollowers { get { return this is Guard_AnswersFollowers; } }
     public bool is_KnowsItsLinks { get { return this is Guard_KnowsItsLinks; } }
     public bool is_ClosesForAReason { get { return this is Guard_ClosesForAReason; } }
@@ -3163,32 +3412,33 @@ namespace Reference.Models.Compiled.Failover {
     public bool is_AnnouncesChanges { get { return this is Guard_AnnouncesChanges; } }
     public bool is_AnnouncesTheTruth { get { return this is Guard_AnnouncesTheTruth; } }
     public bool is_RepeatsItsVote { get { return this is Guard_RepeatsItsVote; } }
-    public bool is_AnswersVoters { get { return this is Guard_AnswersVoters; } }
     public bool is_RemembersBallots { get { return this is Guard_RemembersBallots; } }
-    public bool is_NeverVotesLower { get { return this is Guard_NeverVotesLower; } }
-    public bool is_AdoptsBetterVotes { get { return this is Guard_AdoptsBetterVotes; } }
-    public bool is_ChangesVoteForAReason { get { return this is Guard_ChangesVoteForAReason; } }
-    public bool is_FollowsOnlyLeaders { get { return this is Guard_FollowsOnlyLeaders; } }
-    public bool is_KeepsItsHistory { get { return this is Guard_KeepsItsHistory; } }
     public bool is_BacksOff { get { return this is Guard_BacksOff; } }
     public bool is_KeepsBackingOff { get { return this is Guard_KeepsBackingOff; } }
     public bool is_LeadsAfterItsWait { get { return this is Guard_LeadsAfterItsWait; } }
     public bool is_RestartsItsWait { get { return this is Guard_RestartsItsWait; } }
-    public bool is_SetsTheWait { get { return this is Guard_SetsTheWait; } }
+    public bool is_KeepsItsWait { get { return this is Guard_KeepsItsWait; } }
     public bool is_EndsTheWait { get { return this is Guard_EndsTheWait; } }
     public bool is_KeepsItsRole { get { return this is Guard_KeepsItsRole; } }
+    public bool is_FollowsOnlyLeaders { get { return this is Guard_FollowsOnlyLeaders; } }
+    public bool is_KeepsItsHistory { get { return this is Guard_KeepsItsHistory; } }
     public bool is_LeaderStays { get { return this is Guard_LeaderStays; } }
-    public bool is_CountsPromises { get { return this is Guard_CountsPromises; } }
     public bool is_FollowerStays { get { return this is Guard_FollowerStays; } }
     public bool is_LeavesAFormerLeader { get { return this is Guard_LeavesAFormerLeader; } }
     public bool is_FollowerMovesOn { get { return this is Guard_FollowerMovesOn; } }
     public bool is_LeaderMovesOn { get { return this is Guard_LeaderMovesOn; } }
     public bool is_SendsTheNextMessage { get { return this is Guard_SendsTheNextMessage; } }
-    public bool is_AwaitsItsVoters { get { return this is Guard_AwaitsItsVoters; } }
+    public bool is_AwaitsItsPeers { get { return this is Guard_AwaitsItsPeers; } }
     public bool is_ReportsItsPast { get { return this is Guard_ReportsItsPast; } }
     public bool is_ChoosesALaterEpoch { get { return this is Guard_ChoosesALaterEpoch; } }
     public bool is_CountsVoters { get { return this is Guard_CountsVoters; } }
     public bool is_AnnouncesItsVote { get { return this is Guard_AnnouncesItsVote; } }
+    public bool is_CountsPromises { get { return this is Guard_CountsPromises; } }
+    public bool is_NotesTheMostRecent { get { return this is Guard_NotesTheMostRecent; } }
+    public bool is_CopiesForAReason { get { return this is Guard_CopiesForAReason; } }
+    public bool is_AsksForHistory { get { return this is Guard_AsksForHistory; } }
+    public bool is_SendsItsHistory { get { return this is Guard_SendsItsHistory; } }
+    public bool is_FinishesTheCopy { get { return this is Guard_FinishesTheCopy; } }
     public bool is_TracksItsWrites { get { return this is Guard_TracksItsWrites; } }
     public bool is_Recovers { get { return this is Guard_Recovers; } }
     public bool is_Withdraws { get { return this is Guard_Withdraws; } }
@@ -3211,17 +3461,19 @@ namespace Reference.Models.Compiled.Failover {
     public static System.Collections.Generic.IEnumerable<_IGuard> AllSingletonConstructors {
       get {
         yield return Guard.create_Allowed();
-        yield return Guard.create_VotesForReachable();
-        yield return Guard.create_FollowsItsCandidate();
+        yield return Guard.create_JoinsALeader();
+        yield return Guard.create_VotesForACandidate();
+        yield return Guard.create_StandsWithAQuorum();
+        yield return Guard.create_VotesForTheBest();
         yield return Guard.create_AwaitsLateVotes();
-        yield return Guard.create_AwaitsUnanimity();
+        yield return Guard.create_WaitsWithAQuorum();
         yield return Guard.create_KnowsItsLeader();
         yield return Guard.create_KeepsAQuorum();
         yield return Guard.create_GoesOnWithAQuorum();
+        yield return Guard.create_CopiesFromAFollower();
         yield return Guard.create_AnswersItsLeader();
         yield return Guard.create_CommitsAtOnce();
         yield return Guard.create_ForgetsClosedLinks();
-        yield return Guard.create_JoinsALeader();
         yield return Guard.create_AnswersFollowers();
         yield return Guard.create_KnowsItsLinks();
         yield return Guard.create_ClosesForAReason();
@@ -3229,32 +3481,33 @@ namespace Reference.Models.Compiled.Failover {
         yield return Guard.create_AnnouncesChanges();
         yield return Guard.create_AnnouncesTheTruth();
         yield return Guard.create_RepeatsItsVote();
-        yield return Guard.create_AnswersVoters();
         yield return Guard.create_RemembersBallots();
-        yield return Guard.create_NeverVotesLower();
-        yield return Guard.create_AdoptsBetterVotes();
-        yield return Guard.create_ChangesVoteForAReason();
-        yield return Guard.create_FollowsOnlyLeaders();
-        yield return Guard.create_KeepsItsHistory();
         yield return Guard.create_BacksOff();
         yield return Guard.create_KeepsBackingOff();
         yield return Guard.create_LeadsAfterItsWait();
         yield return Guard.create_RestartsItsWait();
-        yield return Guard.create_SetsTheWait();
+        yield return Guard.create_KeepsItsWait();
         yield return Guard.create_EndsTheWait();
         yield return Guard.create_KeepsItsRole();
+        yield return Guard.create_FollowsOnlyLeaders();
+        yield return Guard.create_KeepsItsHistory();
         yield return Guard.create_LeaderStays();
-        yield return Guard.create_CountsPromises();
         yield return Guard.create_FollowerStays();
         yield return Guard.create_LeavesAFormerLeader();
         yield return Guard.create_FollowerMovesOn();
         yield return Guard.create_LeaderMovesOn();
         yield return Guard.create_SendsTheNextMessage();
-        yield return Guard.create_AwaitsItsVoters();
+        yield return Guard.create_AwaitsItsPeers();
         yield return Guard.create_ReportsItsPast();
         yield return Guard.create_ChoosesALaterEpoch();
         yield return Guard.create_CountsVoters();
         yield return Guard.create_AnnouncesItsVote();
+        yield return Guard.create_CountsPromises();
+        yield return Guard.create_NotesTheMostRecent();
+        yield return Guard.create_CopiesForAReason();
+        yield return Guard.create_AsksForHistory();
+        yield return Guard.create_SendsItsHistory();
+        yield return Guard.create_FinishesTheCopy();
         yield return Guard.create_TracksItsWrites();
         yield return Guard.create_Recovers();
         yield return Guard.create_Withdraws();
@@ -3299,15 +3552,15 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Guard_VotesForReachable : Guard {
-    public Guard_VotesForReachable() : base() {
+  internal class Guard_JoinsALeader : Guard {
+    public Guard_JoinsALeader() : base() {
     }
     public override _IGuard DowncastClone() {
       if (this is _IGuard dt) { return dt; }
-      return new Guard_VotesForReachable();
+      return new Guard_JoinsALeader();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_VotesForReachable;
+      var oth = other as Reference.Models.Compiled.Failover.Guard_JoinsALeader;
       return oth != null;
     }
     public override int GetHashCode() {
@@ -3316,19 +3569,19 @@ namespace Reference.Models.Compiled.Failover {
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.VotesForReachable";
+      string s = "Failover.Guard.JoinsALeader";
       return s;
     }
   }
-  internal class Guard_FollowsItsCandidate : Guard {
-    public Guard_FollowsItsCandidate() : base() {
+  internal class Guard_VotesForACandidate : Guard {
+    public Guard_VotesForACandidate() : base() {
     }
     public override _IGuard DowncastClone() {
       if (this is _IGuard dt) { return dt; }
-      return new Guard_FollowsItsCandidate();
+      return new Guard_VotesForACandidate();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_FollowsItsCandidate;
+      var oth = other as Reference.Models.Compiled.Failover.Guard_VotesForACandidate;
       return oth != null;
     }
     public override int GetHashCode() {
@@ -3337,7 +3590,49 @@ namespace Reference.Models.Compiled.Failover {
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.FollowsItsCandidate";
+      string s = "Failover.Guard.VotesForACandidate";
+      return s;
+    }
+  }
+  internal class Guard_StandsWithAQuorum : Guard {
+    public Guard_StandsWithAQuorum() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_StandsWithAQuorum();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_StandsWithAQuorum;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 3;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.StandsWithAQuorum";
+      return s;
+    }
+  }
+  internal class Guard_VotesForTheBest : Guard {
+    public Guard_VotesForTheBest() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_VotesForTheBest();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_VotesForTheBest;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 4;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.VotesForTheBest";
       return s;
     }
   }
@@ -3354,7 +3649,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 3;
+      hash = ((hash << 5) + hash) + 5;
       return (int) hash;
     }
     public override string ToString() {
@@ -3362,24 +3657,24 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Guard_AwaitsUnanimity : Guard {
-    public Guard_AwaitsUnanimity() : base() {
+  internal class Guard_WaitsWithAQuorum : Guard {
+    public Guard_WaitsWithAQuorum() : base() {
     }
     public override _IGuard DowncastClone() {
       if (this is _IGuard dt) { return dt; }
-      return new Guard_AwaitsUnanimity();
+      return new Guard_WaitsWithAQuorum();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_AwaitsUnanimity;
+      var oth = other as Reference.Models.Compiled.Failover.Guard_WaitsWithAQuorum;
       return oth != null;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 4;
+      hash = ((hash << 5) + hash) + 6;
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.AwaitsUnanimity";
+      string s = "Failover.Guard.WaitsWithAQuorum";
       return s;
     }
   }
@@ -3396,7 +3691,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 5;
+      hash = ((hash << 5) + hash) + 7;
       return (int) hash;
     }
     public override string ToString() {
@@ -3417,7 +3712,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 6;
+      hash = ((hash << 5) + hash) + 8;
       return (int) hash;
     }
     public override string ToString() {
@@ -3438,11 +3733,32 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 7;
+      hash = ((hash << 5) + hash) + 9;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.GoesOnWithAQuorum";
+      return s;
+    }
+  }
+  internal class Guard_CopiesFromAFollower : Guard {
+    public Guard_CopiesFromAFollower() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CopiesFromAFollower();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_CopiesFromAFollower;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 10;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.CopiesFromAFollower";
       return s;
     }
   }
@@ -3459,7 +3775,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 8;
+      hash = ((hash << 5) + hash) + 11;
       return (int) hash;
     }
     public override string ToString() {
@@ -3480,7 +3796,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 9;
+      hash = ((hash << 5) + hash) + 12;
       return (int) hash;
     }
     public override string ToString() {
@@ -3501,32 +3817,11 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 10;
+      hash = ((hash << 5) + hash) + 13;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.ForgetsClosedLinks";
-      return s;
-    }
-  }
-  internal class Guard_JoinsALeader : Guard {
-    public Guard_JoinsALeader() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_JoinsALeader();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_JoinsALeader;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 11;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.JoinsALeader";
       return s;
     }
   }
@@ -3543,7 +3838,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 12;
+      hash = ((hash << 5) + hash) + 14;
       return (int) hash;
     }
     public override string ToString() {
@@ -3564,7 +3859,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 13;
+      hash = ((hash << 5) + hash) + 15;
       return (int) hash;
     }
     public override string ToString() {
@@ -3585,7 +3880,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 14;
+      hash = ((hash << 5) + hash) + 16;
       return (int) hash;
     }
     public override string ToString() {
@@ -3606,7 +3901,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 15;
+      hash = ((hash << 5) + hash) + 17;
       return (int) hash;
     }
     public override string ToString() {
@@ -3627,7 +3922,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 16;
+      hash = ((hash << 5) + hash) + 18;
       return (int) hash;
     }
     public override string ToString() {
@@ -3648,7 +3943,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 17;
+      hash = ((hash << 5) + hash) + 19;
       return (int) hash;
     }
     public override string ToString() {
@@ -3669,32 +3964,11 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 18;
+      hash = ((hash << 5) + hash) + 20;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.RepeatsItsVote";
-      return s;
-    }
-  }
-  internal class Guard_AnswersVoters : Guard {
-    public Guard_AnswersVoters() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_AnswersVoters();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_AnswersVoters;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 19;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.AnswersVoters";
       return s;
     }
   }
@@ -3711,116 +3985,11 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 20;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.RemembersBallots";
-      return s;
-    }
-  }
-  internal class Guard_NeverVotesLower : Guard {
-    public Guard_NeverVotesLower() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_NeverVotesLower();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_NeverVotesLower;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
       hash = ((hash << 5) + hash) + 21;
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.NeverVotesLower";
-      return s;
-    }
-  }
-  internal class Guard_AdoptsBetterVotes : Guard {
-    public Guard_AdoptsBetterVotes() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_AdoptsBetterVotes();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_AdoptsBetterVotes;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 22;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.AdoptsBetterVotes";
-      return s;
-    }
-  }
-  internal class Guard_ChangesVoteForAReason : Guard {
-    public Guard_ChangesVoteForAReason() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_ChangesVoteForAReason();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_ChangesVoteForAReason;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 23;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.ChangesVoteForAReason";
-      return s;
-    }
-  }
-  internal class Guard_FollowsOnlyLeaders : Guard {
-    public Guard_FollowsOnlyLeaders() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_FollowsOnlyLeaders();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_FollowsOnlyLeaders;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 24;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.FollowsOnlyLeaders";
-      return s;
-    }
-  }
-  internal class Guard_KeepsItsHistory : Guard {
-    public Guard_KeepsItsHistory() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_KeepsItsHistory();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_KeepsItsHistory;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 25;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.KeepsItsHistory";
+      string s = "Failover.Guard.RemembersBallots";
       return s;
     }
   }
@@ -3837,7 +4006,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 26;
+      hash = ((hash << 5) + hash) + 22;
       return (int) hash;
     }
     public override string ToString() {
@@ -3858,7 +4027,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 27;
+      hash = ((hash << 5) + hash) + 23;
       return (int) hash;
     }
     public override string ToString() {
@@ -3879,7 +4048,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 28;
+      hash = ((hash << 5) + hash) + 24;
       return (int) hash;
     }
     public override string ToString() {
@@ -3900,7 +4069,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 29;
+      hash = ((hash << 5) + hash) + 25;
       return (int) hash;
     }
     public override string ToString() {
@@ -3908,24 +4077,24 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Guard_SetsTheWait : Guard {
-    public Guard_SetsTheWait() : base() {
+  internal class Guard_KeepsItsWait : Guard {
+    public Guard_KeepsItsWait() : base() {
     }
     public override _IGuard DowncastClone() {
       if (this is _IGuard dt) { return dt; }
-      return new Guard_SetsTheWait();
+      return new Guard_KeepsItsWait();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_SetsTheWait;
+      var oth = other as Reference.Models.Compiled.Failover.Guard_KeepsItsWait;
       return oth != null;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 30;
+      hash = ((hash << 5) + hash) + 26;
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.SetsTheWait";
+      string s = "Failover.Guard.KeepsItsWait";
       return s;
     }
   }
@@ -3942,7 +4111,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 31;
+      hash = ((hash << 5) + hash) + 27;
       return (int) hash;
     }
     public override string ToString() {
@@ -3963,11 +4132,53 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 32;
+      hash = ((hash << 5) + hash) + 28;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.KeepsItsRole";
+      return s;
+    }
+  }
+  internal class Guard_FollowsOnlyLeaders : Guard {
+    public Guard_FollowsOnlyLeaders() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_FollowsOnlyLeaders();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_FollowsOnlyLeaders;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 29;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.FollowsOnlyLeaders";
+      return s;
+    }
+  }
+  internal class Guard_KeepsItsHistory : Guard {
+    public Guard_KeepsItsHistory() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_KeepsItsHistory();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_KeepsItsHistory;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 30;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.KeepsItsHistory";
       return s;
     }
   }
@@ -3984,32 +4195,11 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 33;
+      hash = ((hash << 5) + hash) + 31;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.LeaderStays";
-      return s;
-    }
-  }
-  internal class Guard_CountsPromises : Guard {
-    public Guard_CountsPromises() : base() {
-    }
-    public override _IGuard DowncastClone() {
-      if (this is _IGuard dt) { return dt; }
-      return new Guard_CountsPromises();
-    }
-    public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_CountsPromises;
-      return oth != null;
-    }
-    public override int GetHashCode() {
-      ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 34;
-      return (int) hash;
-    }
-    public override string ToString() {
-      string s = "Failover.Guard.CountsPromises";
       return s;
     }
   }
@@ -4026,7 +4216,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 35;
+      hash = ((hash << 5) + hash) + 32;
       return (int) hash;
     }
     public override string ToString() {
@@ -4047,7 +4237,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 36;
+      hash = ((hash << 5) + hash) + 33;
       return (int) hash;
     }
     public override string ToString() {
@@ -4068,7 +4258,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 37;
+      hash = ((hash << 5) + hash) + 34;
       return (int) hash;
     }
     public override string ToString() {
@@ -4089,7 +4279,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 38;
+      hash = ((hash << 5) + hash) + 35;
       return (int) hash;
     }
     public override string ToString() {
@@ -4110,7 +4300,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 39;
+      hash = ((hash << 5) + hash) + 36;
       return (int) hash;
     }
     public override string ToString() {
@@ -4118,24 +4308,24 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Guard_AwaitsItsVoters : Guard {
-    public Guard_AwaitsItsVoters() : base() {
+  internal class Guard_AwaitsItsPeers : Guard {
+    public Guard_AwaitsItsPeers() : base() {
     }
     public override _IGuard DowncastClone() {
       if (this is _IGuard dt) { return dt; }
-      return new Guard_AwaitsItsVoters();
+      return new Guard_AwaitsItsPeers();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_AwaitsItsVoters;
+      var oth = other as Reference.Models.Compiled.Failover.Guard_AwaitsItsPeers;
       return oth != null;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 40;
+      hash = ((hash << 5) + hash) + 37;
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.AwaitsItsVoters";
+      string s = "Failover.Guard.AwaitsItsPeers";
       return s;
     }
   }
@@ -4152,7 +4342,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 41;
+      hash = ((hash << 5) + hash) + 38;
       return (int) hash;
     }
     public override string ToString() {
@@ -4173,7 +4363,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 42;
+      hash = ((hash << 5) + hash) + 39;
       return (int) hash;
     }
     public override string ToString() {
@@ -4194,7 +4384,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 43;
+      hash = ((hash << 5) + hash) + 40;
       return (int) hash;
     }
     public override string ToString() {
@@ -4215,11 +4405,137 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 44;
+      hash = ((hash << 5) + hash) + 41;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.AnnouncesItsVote";
+      return s;
+    }
+  }
+  internal class Guard_CountsPromises : Guard {
+    public Guard_CountsPromises() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CountsPromises();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_CountsPromises;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 42;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.CountsPromises";
+      return s;
+    }
+  }
+  internal class Guard_NotesTheMostRecent : Guard {
+    public Guard_NotesTheMostRecent() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_NotesTheMostRecent();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_NotesTheMostRecent;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 43;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.NotesTheMostRecent";
+      return s;
+    }
+  }
+  internal class Guard_CopiesForAReason : Guard {
+    public Guard_CopiesForAReason() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CopiesForAReason();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_CopiesForAReason;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 44;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.CopiesForAReason";
+      return s;
+    }
+  }
+  internal class Guard_AsksForHistory : Guard {
+    public Guard_AsksForHistory() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_AsksForHistory();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_AsksForHistory;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 45;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.AsksForHistory";
+      return s;
+    }
+  }
+  internal class Guard_SendsItsHistory : Guard {
+    public Guard_SendsItsHistory() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_SendsItsHistory();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_SendsItsHistory;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 46;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.SendsItsHistory";
+      return s;
+    }
+  }
+  internal class Guard_FinishesTheCopy : Guard {
+    public Guard_FinishesTheCopy() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_FinishesTheCopy();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_FinishesTheCopy;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 47;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.FinishesTheCopy";
       return s;
     }
   }
@@ -4236,7 +4552,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 45;
+      hash = ((hash << 5) + hash) + 48;
       return (int) hash;
     }
     public override string ToString() {
@@ -4257,7 +4573,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 46;
+      hash = ((hash << 5) + hash) + 49;
       return (int) hash;
     }
     public override string ToString() {
@@ -4278,7 +4594,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 47;
+      hash = ((hash << 5) + hash) + 50;
       return (int) hash;
     }
     public override string ToString() {
@@ -4299,7 +4615,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 48;
+      hash = ((hash << 5) + hash) + 51;
       return (int) hash;
     }
     public override string ToString() {
@@ -4320,7 +4636,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 49;
+      hash = ((hash << 5) + hash) + 52;
       return (int) hash;
     }
     public override string ToString() {
@@ -4341,7 +4657,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 50;
+      hash = ((hash << 5) + hash) + 53;
       return (int) hash;
     }
     public override string ToString() {
@@ -4362,7 +4678,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 51;
+      hash = ((hash << 5) + hash) + 54;
       return (int) hash;
     }
     public override string ToString() {
@@ -4383,7 +4699,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 52;
+      hash = ((hash << 5) + hash) + 55;
       return (int) hash;
     }
     public override string ToString() {
@@ -4404,7 +4720,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 53;
+      hash = ((hash << 5) + hash) + 56;
       return (int) hash;
     }
     public override string ToString() {
@@ -4425,7 +4741,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 54;
+      hash = ((hash << 5) + hash) + 57;
       return (int) hash;
     }
     public override string ToString() {
@@ -4446,7 +4762,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 55;
+      hash = ((hash << 5) + hash) + 58;
       return (int) hash;
     }
     public override string ToString() {
@@ -4467,7 +4783,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 56;
+      hash = ((hash << 5) + hash) + 59;
       return (int) hash;
     }
     public override string ToString() {
@@ -4488,7 +4804,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 57;
+      hash = ((hash << 5) + hash) + 60;
       return (int) hash;
     }
     public override string ToString() {
@@ -4509,7 +4825,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 58;
+      hash = ((hash << 5) + hash) + 61;
       return (int) hash;
     }
     public override string ToString() {
@@ -4530,7 +4846,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 59;
+      hash = ((hash << 5) + hash) + 62;
       return (int) hash;
     }
     public override string ToString() {
@@ -4551,7 +4867,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 60;
+      hash = ((hash << 5) + hash) + 63;
       return (int) hash;
     }
     public override string ToString() {
@@ -4572,7 +4888,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 61;
+      hash = ((hash << 5) + hash) + 64;
       return (int) hash;
     }
     public override string ToString() {
@@ -4593,7 +4909,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 62;
+      hash = ((hash << 5) + hash) + 65;
       return (int) hash;
     }
     public override string ToString() {
@@ -4614,12 +4930,142 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 63;
+      hash = ((hash << 5) + hash) + 66;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Failover.Guard.AppliesCommits";
       return s;
+    }
+  }
+
+  internal interface _ITimes {
+    bool is_Times { get; }
+    BigInteger dtor_message { get; }
+    BigInteger dtor_write { get; }
+    BigInteger dtor_reopen { get; }
+    BigInteger dtor_resend { get; }
+    BigInteger dtor_settle { get; }
+    BigInteger dtor_heartbeat { get; }
+    BigInteger dtor_init { get; }
+    BigInteger dtor_sync { get; }
+    _ITimes DowncastClone();
+  }
+  internal class Times : _ITimes {
+    public readonly BigInteger _message;
+    public readonly BigInteger _write;
+    public readonly BigInteger _reopen;
+    public readonly BigInteger _resend;
+    public readonly BigInteger _settle;
+    public readonly BigInteger _heartbeat;
+    public readonly BigInteger _init;
+    public readonly BigInteger _sync;
+    public Times(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync) {
+      this._message = message;
+      this._write = write;
+      this._reopen = reopen;
+      this._resend = resend;
+      this._settle = settle;
+      this._heartbeat = heartbeat;
+      this._init = init;
+      this._sync = sync;
+    }
+    public _ITimes DowncastClone() {
+      if (this is _ITimes dt) { return dt; }
+      return new Times(_message, _write, _reopen, _resend, _settle, _heartbeat, _init, _sync);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Times;
+      return oth != null && this._message == oth._message && this._write == oth._write && this._reopen == oth._reopen && this._resend == oth._resend && this._settle == oth._settle && this._heartbeat == oth._heartbeat && this._init == oth._init && this._sync == oth._sync;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._message));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._write));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._reopen));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._resend));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._settle));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._heartbeat));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._init));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._sync));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Times.Times";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._message);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._write);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._reopen);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._resend);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._settle);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._heartbeat);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._init);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._sync);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Failover._ITimes theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
+    public static Reference.Models.Compiled.Failover._ITimes Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._ITimes> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._ITimes>(Reference.Models.Compiled.Failover.Times.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._ITimes> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _ITimes create(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync) {
+      return new Times(message, write, reopen, resend, settle, heartbeat, init, sync);
+    }
+    public static _ITimes create_Times(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync) {
+      return create(message, write, reopen, resend, settle, heartbeat, init, sync);
+    }
+    public bool is_Times { get { return true; } }
+    public BigInteger dtor_message {
+      get {
+        return this._message;
+      }
+    }
+    public BigInteger dtor_write {
+      get {
+        return this._write;
+      }
+    }
+    public BigInteger dtor_reopen {
+      get {
+        return this._reopen;
+      }
+    }
+    public BigInteger dtor_resend {
+      get {
+        return this._resend;
+      }
+    }
+    public BigInteger dtor_settle {
+      get {
+        return this._settle;
+      }
+    }
+    public BigInteger dtor_heartbeat {
+      get {
+        return this._heartbeat;
+      }
+    }
+    public BigInteger dtor_init {
+      get {
+        return this._init;
+      }
+    }
+    public BigInteger dtor_sync {
+      get {
+        return this._sync;
+      }
     }
   }
 } // end of namespace Reference.Models.Compiled.Failover

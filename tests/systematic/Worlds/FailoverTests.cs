@@ -14,7 +14,7 @@ public class FailoverTests
     [Theory, Trait("Rule", "ZAB-LIVE-5")]
     [InlineData(typeof(NeverPings), "Pings")]
     [InlineData(typeof(WaitsForSilentLeader), "PostponesForAReason")]
-    [InlineData(typeof(NeverAnswersVoters), "AnswersVoters")]
+    [InlineData(typeof(NeverAnswersVoters), "AnnouncesChanges")]
     [InlineData(typeof(CommitsOnlyOnItsOwnWrite), "CommitsAtOnce")]
     [Trait("Tier", "Full")]
     public void The_failover_deadline_and_the_proved_model_each_detect_a_liveness_bug(Type wrong, string duty)
