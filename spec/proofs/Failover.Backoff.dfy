@@ -290,8 +290,10 @@ module FailoverBackoff {
       AllJoinFirst(r, a, z, b, l, z, input.peer);
     } else if input.message.AckEpoch? {
       AllPromise(r, a, z, b, l, z, input.peer);
-      var p: nat :| Dissents(s, p);
-      IsKnown(r, z, l, p); HasSupport(r, a, z, b, l, z, p); Tally(r, a, z, b, l, z, p);
+      var p: nat :| p < |s.peers| && Dissents(s, p);
+      IsKnown(r, z, l, p);
+      assert IsPair(r, l, p);
+      HasSupport(r, a, z, b, l, z, p); Tally(r, a, z, b, l, z, p);
     }
   }
 

@@ -137,7 +137,7 @@ module FailoverServing {
       k := Arrives(r, a, a, l, i, l, Propose(zxid));
       assert zxid in StepAt(r, k).written by { ServingStep(r, a, k, i, l); OfBroadcast(StepAt(r, k), l); }
     }
-    Later(r, a, k);
+    Settings(r); Later(r, a, k);
     k := IsStored(r, k, i, zxid);
     if i != l {
       assert exists m | m in OutputTo(StepAt(r, k), l).sent :: m.Ack? && m.zxid >= zxid by {

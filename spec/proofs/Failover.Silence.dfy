@@ -96,7 +96,8 @@ module FailoverSilence {
     var m := AlarmRings(r, a, b, l, Heartbeat);
     var e := StepAt(r, m);
     assert Ping in OutputTo(e, f).sent && PeerOf(e.after, f).linked by {
-      HostStep(r, m, l); Later(r, a, m); OfTimers(e); OfHeartbeats(e, f); EndsDone(e); OfEntry(e.after, f);
+      HostStep(r, m, l); Later(r, a, m); Punctual(r, m, l);
+      OfTimers(e); OfHeartbeats(e, f); EndsDone(e); OfEntry(e.after, f);
     }
     Later(r, a, m);
     k := SentArrives(r, m, b, l, f, Ping);

@@ -167,10 +167,9 @@ module FailoverTheorems {
     requires IsRun(r)
     ensures Succeeds(r, end, l, Bound(r))
   {
-    hide UpsetsLeft, AllServe, FailsPatiently, IsQuiet;
     Settings(r);
     var first, horizon := r.closing + r.times.settle, Bound(r);
-    var a := When(r, first);
+    var a: nat := When(r, first);
     var tries: nat := |r.voters| + r.servers + 1;
     FewUpsets(r, a, horizon, r.servers, r.voters);
     while true
