@@ -275,6 +275,16 @@ module FailoverBackoff {
     HostStep(r, z, i); Later(r, b, z);
   }
 
+  lemma {:induction false} StillBacksOff(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat)
+    requires IsTerm(r, a, z, b, l) && b <= k <= z
+    ensures ServerAt(r, k, l).backsOff || ServerAt(r, k, l).stage > 1
+  {
+    if k == b { StableStep(r, a, z, b, l); return; }
+    StillBacksOff(r, a, z, b, l, k - 1); InOffice(r, a, z, b, l, k - 1); RoleStays(r, a, z, k - 1, k, l);
+    StableStep(r, a, z, k - 1, l);
+    if Acts(r, k - 1, l) { OfWait(StepAt(r, k - 1)); }
+  }
+
   lemma HasNoOtherReason(r: Run, a: nat, z: nat, b: nat, l: nat, input: Input)
     requires IsTerm(r, a, z, b, l) && Takes(r, z, l, input) && MayStepDown(ServerAt(r, z, l), input) && !input.Fired?
     ensures input.Received? && input.message.Copy?
@@ -289,11 +299,11 @@ module FailoverBackoff {
     } else if input.message.CEpoch? {
       AllJoinFirst(r, a, z, b, l, z, input.peer);
     } else if input.message.AckEpoch? {
-      AllPromise(r, a, z, b, l, z, input.peer);
-      var p: nat :| p < |s.peers| && Dissents(s, p);
-      IsKnown(r, z, l, p);
-      assert IsPair(r, l, p);
-      HasSupport(r, a, z, b, l, z, p); Tally(r, a, z, b, l, z, p);
+      AllPromise(r, a, z, b, l, z, input.peer); StillBacksOff(r, a, z, b, l, z);
+      forall p: nat | p in r.voters && PeerOf(s, p).stage > 0 && s.stage <= 1 ensures !Dissents(s, p) {
+        IsKnown(r, z, l, p); HasSupport(r, a, z, b, l, z, p);
+        if PeerOf(s, p).refused { Tally(r, a, z, b, l, z, p); }
+      }
     }
   }
 

@@ -322,8 +322,8 @@ module Failover {
     var s, t := e.before, e.after;
     // ZAB-ELECT-10: a leader that steps down backs off.
     if !(s.role.Leads? && !t.role.Leads? ==> t.backsOff) then BacksOff else
-    // ZAB-ELECT-10: a server backs off until it wins, or has followed one leader for initLimit.
-    if !(s.backsOff && !t.backsOff ==> Wins(e) || (s.stage == 6 && e.input == Fired(Synchronization)))
+    // ZAB-ELECT-10: a server backs off until it synchronizes its followers, or has followed one leader for initLimit.
+    if !(s.backsOff && !t.backsOff ==> Synchronizes(t) || (s.stage == 6 && e.input == Fired(Synchronization)))
     then KeepsBackingOff else
     // ZAB-ELECT-10: a server that backs off begins to lead only at the end of its wait.
     if !(Wins(e) && s.backsOff ==> IsWaiting(s) && e.input == Fired(Settles)) then LeadsAfterItsWait else
@@ -362,7 +362,8 @@ module Failover {
     case Received(p, AckEpoch(promised, history)) =>
       && PeerOf(s, p).stage == 2
       && if s.stage > 1 then history.epoch >= s.epoch && IsAhead(history, s.own)
-         else (!promised && p in s.voters) || exists q | 0 <= q < |s.peers| :: Dissents(s, q)
+         else || (p in s.voters && (!promised || (!s.backsOff && IsAhead(history, s.own))))
+              || exists q | 0 <= q < |s.peers| :: Dissents(s, q)
     case Received(p, Copy(isLast)) => isLast && CopiesFrom(s, p)
     case Fired(alarm) => alarm == TimeoutOf(s) && !(alarm.QuorumCheck? && IsQuorum(s, Alive))
     case Overdue => true

@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Failover.dfy has the SHA-256 C5770AE6ECA6D98BF8524D4D3B1212F73510BD2D53131E8432E19226A5887A08
+// Failover.dfy has the SHA-256 750A6813FF25C54A41C3BE58E7E5EA05E9DD8D7379C876F35C1B047D6D50DBFB
 namespace Reference.Models.Compiled.Failover {
 
   internal partial class __default {
@@ -366,7 +366,7 @@ namespace Reference.Models.Compiled.Failover {
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
       if (!(!((((_0_s).dtor_role).is_Leads) && (!(((_1_t).dtor_role).is_Leads))) || ((_1_t).dtor_backsOff))) {
         return Reference.Models.Compiled.Failover.Guard.create_BacksOff();
-      } else if (!(!(((_0_s).dtor_backsOff) && (!((_1_t).dtor_backsOff))) || ((Reference.Models.Compiled.Failover.__default.Wins(e)) || ((((_0_s).dtor_stage) == (new BigInteger(6))) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Synchronization()))))))) {
+      } else if (!(!(((_0_s).dtor_backsOff) && (!((_1_t).dtor_backsOff))) || ((Reference.Models.Compiled.Failover.__default.Synchronizes(_1_t)) || ((((_0_s).dtor_stage) == (new BigInteger(6))) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Synchronization()))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsBackingOff();
       } else if (!(!((Reference.Models.Compiled.Failover.__default.Wins(e)) && ((_0_s).dtor_backsOff)) || ((Reference.Models.Compiled.Failover.__default.IsWaiting(_0_s)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles())))))) {
         return Reference.Models.Compiled.Failover.Guard.create_LeadsAfterItsWait();
@@ -431,7 +431,7 @@ namespace Reference.Models.Compiled.Failover {
           if (message1.is_AckEpoch) {
             bool _3_promised = message1.dtor_promised;
             Reference.Models.Compiled.Failover._IVote _4_history = message1.dtor_history;
-            return (((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_stage) == (new BigInteger(2))) && (((((s).dtor_stage) > (BigInteger.One)) ? ((((_4_history).dtor_epoch) >= ((s).dtor_epoch)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))) : (((!(_3_promised)) && (((s).dtor_voters).Contains(_2_p))) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_5_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_5_s).dtor_peers).Count)), false, (((_exists_var_0) => {
+            return (((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_stage) == (new BigInteger(2))) && (((((s).dtor_stage) > (BigInteger.One)) ? ((((_4_history).dtor_epoch) >= ((s).dtor_epoch)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))) : (((((s).dtor_voters).Contains(_2_p)) && ((!(_3_promised)) || ((!((s).dtor_backsOff)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))))) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_5_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_5_s).dtor_peers).Count)), false, (((_exists_var_0) => {
               BigInteger _6_q = (BigInteger)_exists_var_0;
               return (((_6_q).Sign != -1) && ((_6_q) < (new BigInteger(((_5_s).dtor_peers).Count)))) && (Reference.Models.Compiled.Failover.__default.Dissents(_5_s, _6_q));
             }))))(s)))));

@@ -86,7 +86,7 @@ internal static class Guards
         Compiled.Failover.Guard_RepeatsItsVote => new("RepeatsItsVote", "ZAB-ELECT-4", @"a server sends its vote to all peers whenever it sets the alarm for repeating it"),
         Compiled.Failover.Guard_RemembersBallots => new("RemembersBallots", "ZAB-ELECT-4", @"a server keeps each peer's last notification"),
         Compiled.Failover.Guard_BacksOff => new("BacksOff", "ZAB-ELECT-10", @"a leader that steps down backs off"),
-        Compiled.Failover.Guard_KeepsBackingOff => new("KeepsBackingOff", "ZAB-ELECT-10", @"a server backs off until it wins, or has followed one leader for initLimit"),
+        Compiled.Failover.Guard_KeepsBackingOff => new("KeepsBackingOff", "ZAB-ELECT-10", @"a server backs off until it synchronizes its followers, or has followed one leader for initLimit"),
         Compiled.Failover.Guard_LeadsAfterItsWait => new("LeadsAfterItsWait", "ZAB-ELECT-10", @"a server that backs off begins to lead only at the end of its wait"),
         Compiled.Failover.Guard_RestartsItsWait => new("RestartsItsWait", "ZAB-ELECT-5", @"a candidate sets the alarm when it begins its wait, and whenever it counts on a new vote"),
         Compiled.Failover.Guard_KeepsItsWait => new("KeepsItsWait", "ZAB-ELECT-5", @"a candidate prolongs its wait only if it loses a vote"),
