@@ -84,7 +84,8 @@ module FailoverSystem {
   function ServerAt(r: Run, k: nat, i: nat): Server { HostAt(r, k, i).server }
 
   // One direction of a link. Notifications keep their order, and `heard` is the last that has arrived. Other messages
-  // may overtake. A closed link can still deliver `until` both ends have noticed.
+  // may overtake. A closed link can still deliver `until` both ends have noticed: before `closing` anything, and then
+  // any notification, but only the `mail` that was under way.
   datatype Channel =
     | Closed(until: int, mail: set<Due<Message>>)
     | Open(heard: Ballot, notes: seq<Due<Ballot>>, mail: set<Due<Message>>)

@@ -61,6 +61,7 @@ internal static class FailoverJudge
     {
         Received r when !s.Connected.Contains(r.From) => new M.Input_Other(),
         Received { Message: Notification m } r => new M.Input_Told(view.NumberOf(r.From), view.BallotOf(m)),
+        // A follower owes its history only once, however often the request arrives.
         Received { Message: AckEpoch } when s.Following is { HasSentHistory: true } => new M.Input_Other(),
         Received r => new M.Input_Received(view.NumberOf(r.From), MessageOf(r.Message, s.Leading is not null)),
         Persisted p => new M.Input_Persisted(p.Count, LastAppended(s.Outstanding.Writes, p.Count)),

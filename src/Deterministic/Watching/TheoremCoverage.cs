@@ -61,7 +61,6 @@ internal sealed record TheoremCoverage(Commits Ensemble, Commits Partitions, int
         $"elections of last resort: {LastResorts:N0}, committed records that they lost: {RecordsLost:N0}, "
             + $"covered commits after them: {CommitsAfterLastResort:N0}",
         "those theorems are about safety; ZAB's duties of progress apply to "
-            + $"{1000 * ZabStepsWithDuties / Math.Max(1, ZabSteps) / 10.0:0.#}% of its {ZabSteps:N0} steps, "
-            + "and not beside observers or changed members",
+            + $"{1000 * ZabStepsWithDuties / Math.Max(1, ZabSteps) / 10.0:0.#}% of its {ZabSteps:N0} steps",
     ];
 }

@@ -68,8 +68,7 @@ public sealed class TraceCheck
         _print($"replayed {events:N0} events from {traces} ({_bytes / BytesPerMegabyte:F1} MB) in {seconds:F1} s: "
             + $"{events / seconds:N0} events a second", "default");
         if (events > 0) _print($"events by state machine: {string.Join("; ", kinds)}", "grey");
-        _print("not judged: invariants between servers, and ZAB's progress beside observers or changed members",
-            "grey");
+        _print("not judged: invariants between servers", "grey");
         if (_failures == 0) _print($"{path}: the replay gave the recorded results, and broke no invariant", "green");
         else _print($"{path}: the replay FAILED for {_failures} of {traces}", "red");
     }
