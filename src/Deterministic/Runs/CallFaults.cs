@@ -14,7 +14,7 @@ internal sealed class CallFaults(ClusterRun run, Func<Server, Fault, Task> kill)
     /// <summary>How long a fault may need to show. Until then, the cluster looks as if it had recovered.</summary>
     private const int NoticeMs = 200;
 
-    /// <summary>How long the controller waits for a response, even if the broker answers its probes (LIMIT-SLOW-3).
+    /// <summary>How long the controller may wait for a response, though the broker answers its probes (LIMIT-SLOW-3).
     /// </summary>
     private const int ControllerWaitsMs = 30_000;
 

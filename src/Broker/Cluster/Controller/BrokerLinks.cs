@@ -26,6 +26,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     private const int ConnectMs = 2000;
     private const int ResponseTimeoutMs = 30_000, MaxResponseTimeoutMs = 32 * ResponseTimeoutMs;
     private const int AdviceAfterMs = 10_000;
+    private const int MsPerPartition = 100;
 
     private readonly Dictionary<BrokerId, Link> _links = [];
     private volatile ImmutableDictionary<BrokerId, Link> _published = [];
@@ -128,9 +129,10 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     private async Task SendAsync(Link link, ControllerRequest request)
     {
         Input result;
-        var timeoutMs = link.LongerTimeoutsMs.GetValueOrDefault(request.GetType(), ResponseTimeoutMs);
+        var timeoutMs = Math.Max(FirstTimeoutMs(request), link.LongerTimeoutsMs.GetValueOrDefault(request.GetType()));
         try
         {
+            if (ProbeRoundMs > 0 && timeoutMs > 3L * ProbeRoundMs) await DropIfDeadAsync(link).ConfigureAwait(false);
             result = await WithTimeout(SendOver(link, request), link, timeoutMs).ConfigureAwait(false);
             link.FailsSinceMs = null;
             link.LongerTimeoutsMs.Remove(request.GetType());
@@ -151,6 +153,37 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
             result = new Unanswered(link.Broker.Id, request.BrokerEpoch);
         }
         if (!link.IsClosed) answer(result);
+    }
+
+    /// <summary>A request gets as long as a probe, and more for each partition, whose log may have to be opened.
+    /// </summary>
+    private int FirstTimeoutMs(ControllerRequest request)
+    {
+        long partitions = request switch
+        {
+            LeaderAndIsr order => order.Partitions.Length,
+            StopReplica stop => stop.Partitions.Length,
+            UpdateMetadata update => update.Partitions.Length,
+            _ => 0,
+        };
+        return ProbeRoundMs == 0 ? ResponseTimeoutMs
+            : (int)Math.Min(ResponseTimeoutMs, (2L * ProbeRoundMs) + (MsPerPartition * partitions));
+    }
+
+    /// <summary>Tests an idle connection before a request with a long timeout. The probes have another connection, so
+    /// they don't show that a firewall has forgotten this one.</summary>
+    private async Task DropIfDeadAsync(Link link)
+    {
+        if (link.Connection is not { IsBroken: false } connection) return;
+        try
+        {
+            await WithTimeout(connection.Send(Apis.ApiVersions, new ApiVersionsRequest(), 0), link, ProbeRoundMs)
+                .ConfigureAwait(false);
+        }
+        catch (IOException) when (!link.IsClosed)
+        {
+            link.Disconnect();
+        }
     }
 
     /// <summary>The controller repeats a request many times a second, so only the first failure in a row is logged, and

@@ -1,0 +1,76 @@
+using System.Net;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging.Abstractions;
+using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Integration.Kafka;
+
+/// <summary>The connection for the controller's requests falls silent, while the broker answers on all others.
+/// </summary>
+[Trait("Rule", "LIMIT-SLOW-3")]
+public sealed class DeadControllerConnectionTests
+{
+    private const int RoundMs = 1000;
+
+    [Theory, InlineData(1), InlineData(1000)]
+    public async Task A_request_gets_through_on_a_new_connection_long_before_30_seconds(int partitions)
+    {
+        var (network, clock, silent) = (TcpNetwork.Instance, SystemClock.Instance, NullLogger.Instance);
+        var memory = new ClientMemory(ClientMemory.DefaultLimit, "queued.max.bytes", clock, silent);
+        var broker = new ForgetfulFirewall();
+        using var server = new KafkaServer(network, broker, 1 << 20, -1, memory, clock, silent);
+        var port = server.Listen(new(IPAddress.Loopback, 0)).Port;
+        _ = server.RunAsync();
+        var (loop, results) = (new LoopScope("the controller"), Channel.CreateUnbounded<Input>());
+        var links = new BrokerLinks(loop, network, clock, "controller-1", Take, silent) { ProbeRoundMs = RoundMs };
+        using (loop.Enter()) links.Add(new(new(2), new(7), 0, new([new("PLAINTEXT", "PLAINTEXT", "127.0.0.1", port)])));
+        var request = new StopReplica(new(1), 1, new(7),
+            [.. Enumerable.Range(0, partitions).Select(i => new StopOrder(new("t", i), LeaderEpoch.First, false))]);
+        try
+        {
+            await DeliverAsync();
+            broker.ForgetLastConnection();
+            await DeliverAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        }
+        finally
+        {
+            using (loop.Enter()) links.RemoveAll();
+        }
+
+        void Take(Input input)
+        {
+            if (input is Answered or Unanswered) results.Writer.TryWrite(input);
+        }
+
+        async Task DeliverAsync()
+        {
+            do
+            {
+                using (loop.Enter()) links.Send(new(2), request);
+            }
+            while (await results.Reader.ReadAsync() is Unanswered);
+        }
+    }
+
+    private sealed class ForgetfulFirewall : IRequestHandler
+    {
+        private long _last = -1, _forgotten = -1;
+
+        public void ForgetLastConnection() => Volatile.Write(ref _forgotten, Volatile.Read(ref _last));
+
+        public async ValueTask<Message?> Handle(Api api, Message request, Caller caller)
+        {
+            if (caller.Connection == Volatile.Read(ref _forgotten)) await Task.Delay(Timeout.Infinite, caller.Closed);
+            if (request is ApiVersionsRequest)
+                return ApiVersionsAnswer.To(new(), 0, Reference.Replication.Admission.FinalizedFeatures.None);
+            Volatile.Write(ref _last, caller.Connection);
+            return new StopReplicaResponse();
+        }
+    }
+}
