@@ -114,14 +114,15 @@ module AvailabilityLeader {
     }
   }
 
-  // The request or the pause of the controller's link to a broker ends at `due` or earlier. `grace` grows by two delays
-  // for each request that fails, and by one for each other request that goes first.
-  datatype Delivery = Delivery(now: int, o: Outbox, isUnderWay: bool, due: int, grace: int, hasArrived: bool)
+  // The request or the pause of the controller's link to a broker ends at `due` or earlier. `failures` counts the
+  // requests that fail, and `added` by how many requests the backlog has grown, with new work or that of a failed one.
+  datatype Delivery = Delivery(
+    now: int, o: Outbox, isUnderWay: bool, due: int, failures: nat, added: nat, hasArrived: bool)
 
   datatype LinkEvent = Passes(time: nat) | Handles(step: OutboxStep)
 
   predicate IsFirstDelivery(delay: nat, x: Delivery) {
-    x == Delivery(0, x.o, true, delay, 0, false) && !x.o.command.NoCommand? && !x.o.link.Free?
+    x == Delivery(0, x.o, true, delay, 0, 0, false) && !x.o.command.NoCommand? && !x.o.link.Free?
   }
 
   predicate CanDeliver(x: Delivery, event: LinkEvent) {
@@ -138,8 +139,10 @@ module AvailabilityLeader {
     case Handles(e) =>
       var waits := x.isUnderWay && e.input.Elsewhere?;
       var arrives := e.input.Accepted? && x.o.command.InFlight?;
+      var unsent, left := RequestsAhead(e.unsent), RequestsAhead(e.after.backlog);
+      var growth: int := (if unsent > left then unsent else left) - RequestsAhead(x.o.backlog);
       Delivery(x.now, e.after, waits || e.sends || e.setsRetry, if waits then x.due else x.now + delay,
-               x.grace + if e.input.Failed? then 2 * delay else if e.input.Accepted? && !arrives then delay else 0,
+               x.failures + OneIf(e.input.Failed?), x.added + (if growth > 0 then growth else 0),
                x.hasArrived || arrives)
   }
 
@@ -150,26 +153,49 @@ module AvailabilityLeader {
     else CanDeliver(x, events[0]) && IsDelivery(delay, Delivered(delay, x, events[0]), events[1..], last)
   }
 
-  // The broker accepts the command, or a later one about the same partition, after at most a pause and a request.
+  // The broker accepts the command, or a later one about the same partition, after what is under way, the backlog, and
+  // one more request.
   lemma CommandArrives(delay: nat, first: Delivery, events: seq<LinkEvent>, x: Delivery)
-    requires IsFirstDelivery(delay, first) && IsDelivery(delay, first, events, x) && x.now > 2 * delay + x.grace
+    requires IsFirstDelivery(delay, first) && IsDelivery(delay, first, events, x)
+    requires x.now > (2 + RequestsAhead(first.o.backlog) + x.added + 2 * x.failures) * delay
     ensures x.hasArrived
   {
-    DeliveryIsInTime(delay, first, events, x);
+    hide IsDelivery;
+    var ahead := RequestsAhead(first.o.backlog);
+    var begun := DeliveryIsInTime(delay, ahead, 1, first, events, x);
+    ProductGrows(begun, 2 + ahead + x.added + 2 * x.failures, delay);
   }
 
-  predicate IsInTime(delay: nat, x: Delivery) {
+  lemma ProductGrows(a: int, b: int, delay: nat)
+    ensures a <= b ==> a * delay <= b * delay
+  {
+  }
+
+  // `begun` counts the requests and pauses so far, and `ahead` the requests of the first backlog.
+  predicate IsInTime(delay: nat, ahead: nat, begun: nat, x: Delivery) {
     || x.hasArrived
-    || (&& !x.o.command.NoCommand? && !x.o.link.Free? && x.isUnderWay
-        && x.now <= x.due <= x.grace + if x.o.link.Pausing? then delay else 2 * delay)
+    || (&& !x.o.command.NoCommand? && !x.o.link.Free? && x.isUnderWay && x.now <= x.due <= begun * delay
+        && begun + RequestsAhead(x.o.backlog) + OneIf(x.o.link.Pausing? || x.o.command.Queued?)
+           <= 2 + ahead + x.added + 2 * x.failures)
   }
 
-  // Needs SendsWhenIdle, AwaitsWhatItBegan, KeepsTheCommand.
-  lemma DeliveryIsInTime(delay: nat, x: Delivery, events: seq<LinkEvent>, last: Delivery)
-    requires IsInTime(delay, x) && IsDelivery(delay, x, events, last)
-    ensures IsInTime(delay, last)
+  // Needs SendsWhenIdle, AwaitsWhatItBegan, KeepsTheCommand, WorksOffTheBacklog.
+  lemma EventIsInTime(delay: nat, ahead: nat, begun: nat, x: Delivery, event: LinkEvent) returns (next: nat)
+    requires IsInTime(delay, ahead, begun, x) && CanDeliver(x, event)
+    ensures IsInTime(delay, ahead, next, Delivered(delay, x, event))
+  {
+    next := if event.Handles? && !event.step.input.Elsewhere? then begun + 1 else begun;
+  }
+
+  lemma DeliveryIsInTime(delay: nat, ahead: nat, begun: nat, x: Delivery, events: seq<LinkEvent>, last: Delivery)
+    returns (all: nat)
+    requires IsInTime(delay, ahead, begun, x) && IsDelivery(delay, x, events, last)
+    ensures IsInTime(delay, ahead, all, last)
     decreases |events|
   {
-    if events != [] { DeliveryIsInTime(delay, Delivered(delay, x, events[0]), events[1..], last); }
+    hide IsInTime, Delivered, CanDeliver;
+    if events == [] { return begun; }
+    var next := EventIsInTime(delay, ahead, begun, x, events[0]);
+    all := DeliveryIsInTime(delay, ahead, next, Delivered(delay, x, events[0]), events[1..], last);
   }
 }

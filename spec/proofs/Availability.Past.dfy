@@ -24,6 +24,7 @@ module AvailabilityPast {
   // Needs LeadsWhenTold.
   lemma CommandWakesLeader(c: Setting, host: Host, now: int, e: LeaderStep)
     requires JudgeLeader(e) == Allowed && e.input.Lead? && e.input.epoch > e.before.epoch
+    requires !e.before.leads || LeaderIsAwake(e.before, host)
     ensures LeaderIsAwake(e.after, HostAfter(c, host, now, e))
   {
   }

@@ -11,7 +11,7 @@ module Availability {
     | AsksZooKeeper | AdoptsTheOutcome | ChangesForAReason | KeepsThoseInSync | ClearsTheElr | AddsWhoCaughtUp
     | DropsWhoLags | AnswersWhenCommitted | ForgetsNoProducer
     | ElectsAtOnce | ElectsReachable | KeepsFitLeader | TracksZooKeeper | TellsTheReplicas
-    | SendsWhenIdle | AwaitsWhatItBegan | KeepsTheCommand
+    | SendsWhenIdle | AwaitsWhatItBegan | KeepsTheCommand | WorksOffTheBacklog
 
   datatype Role = NoRole | Truncating | Fetching
 
@@ -122,8 +122,8 @@ module Availability {
     // REPL-ROLE-1: a leader keeps its role, its log, and what it knows of ISR and followers, until it has news of them.
     if !(was.leads && !i.Lead? && !i.Upheaval? ==> Continues(was, i, l)) then KeepsLeading else
     if !l.leads then Allowed else
-    // REPL-ISR-3: a leader sets the alarm for a lag check when it is elected and after each check, and never delays it.
-    if !(e.setsLagCheck == (IsElected(e) || i.LagCheck?)) then SetsLagCheck else
+    // REPL-ISR-3: a leader sets the alarm for a lag check when it takes over and after each check, and never delays it.
+    if !(e.setsLagCheck == (!was.leads || i.LagCheck?)) then SetsLagCheck else
     // REPL-ACK-4: a leader flushes the records that count only when they are on disk, and then counts them.
     if !(&& (l.stored < l.end && (IsElected(e) || was.end < l.end || was.stored >= was.end) ==> e.flushes >= l.end)
          && (i.LogFlushed? ==> l.stored >= i.offset || l.stored >= l.end))
@@ -253,13 +253,31 @@ module Availability {
 
   datatype Link = Free | Busy | Pausing
 
+  // What is queued for a broker: how many commands stop a replica, and how many give one a role. A request takes up to
+  // `batch` of either kind. `urgent` says which requests are due that may pass such commands although they aren't full.
+  datatype Backlog = Backlog(stops: nat, orders: nat, batch: nat, urgent: Urgent)
+
+  // The metadata without which a broker can't work (CTRL-META-2, CTRL-MIX-7). And while very many commands wait, this
+  // controller's own decisions, and very much metadata (CTRL-SEND-5).
+  datatype Urgent = Urgent(firstMetadata: bool, ownOrders: bool, bulkMetadata: bool)
+
+  function OneIf(b: bool): nat { if b then 1 else 0 }
+
+  // The most requests that may go before a queued command.
+  opaque function RequestsAhead(b: Backlog): nat {
+    OneIf(b.urgent.firstMetadata) + OneIf(b.urgent.ownOrders) + OneIf(b.urgent.bulkMetadata)
+    + if b.batch == 0 then 0 else (b.stops + b.batch - 1) / b.batch + b.orders / b.batch
+  }
+
   // The controller's requests to a broker, and its command about one partition. A broker that reports a loss of records
   // isn't `admitted`, and gets no commands yet.
-  datatype Outbox = Outbox(command: Command, link: Link, admitted: bool)
+  datatype Outbox = Outbox(command: Command, link: Link, admitted: bool, backlog: Backlog)
 
   datatype OutboxInput = Accepted | Failed | PauseEnds | Elsewhere
 
-  datatype OutboxStep = OutboxStep(before: Outbox, input: OutboxInput, after: Outbox, sends: bool, setsRetry: bool)
+  // `unsent` is the backlog that the step would have left if it had sent nothing.
+  datatype OutboxStep = OutboxStep(
+    before: Outbox, input: OutboxInput, after: Outbox, sends: bool, setsRetry: bool, unsent: Backlog)
 
   function JudgeOutbox(e: OutboxStep): Guard {
     var was, o := e.before, e.after;
@@ -274,6 +292,9 @@ module Availability {
     if !(&& (was.command.Queued? || (was.command.InFlight? && !e.input.Accepted?) ==> !o.command.NoCommand?)
          && (waits && was.command.InFlight? ==> o.command.InFlight?))
     then KeepsTheCommand else
+    // CTRL-SEND-2: a request that passes a queued command leaves fewer that may do so.
+    if !(e.sends && o.command.Queued? && o.admitted ==> RequestsAhead(o.backlog) < RequestsAhead(e.unsent))
+    then WorksOffTheBacklog else
     Allowed
   }
 }

@@ -128,13 +128,25 @@ internal static class ControllerDutyJudge
             && step.State.Brokers.ContainsKey(core.Settings.Me);
         var sends = step.Effects.Any(effect => effect is Send send && send.To == broker);
         var setsRetry = step.Effects.Any(effect => effect is SetAlarm { Alarm: RetryBroker m } && m.Broker == broker);
+        var (before, after) = (BacklogOf(core, was, broker, old), BacklogOf(core, step.State, broker, outbox));
+        var unsent = sends ? BacklogOf(core, step.State, broker, outbox.Requeued()) : after;
         foreach (var (first, then) in FatesOfCommands(old, outbox).Distinct())
         {
-            var duty = JudgeOutbox(new M.OutboxStep(new M.Outbox(first, LinkOf(old), isAdmitted), seen,
-                new M.Outbox(then, LinkOf(outbox), isAdmitted), sends, setsRetry));
+            var duty = JudgeOutbox(new M.OutboxStep(new M.Outbox(first, LinkOf(old), isAdmitted, before), seen,
+                new M.Outbox(then, LinkOf(outbox), isAdmitted, after), sends, setsRetry, unsent));
             if (!duty.is_Allowed) return Guards.Describe(duty) with { What = $"its requests to broker {broker}" };
         }
         return null;
+    }
+
+    private static M.Backlog BacklogOf(Controller core, ControllerState s, BrokerId broker, Outbox outbox)
+    {
+        var isBulk = outbox.Orders.Count > core.BulkLimit;
+        return new(outbox.Stops.Count, outbox.Orders.Count, core.Settings.PartitionsPerRequest, new M.Urgent(
+            (outbox.NeedsFirstMetadata && outbox.InFlight is not UpdateMetadata)
+                || (outbox.BrokersChanged && Controller.IsKafka(s, broker)),
+            isBulk && outbox.Orders.Values.Any(order => order.State.ControllerEpoch == s.Epoch),
+            isBulk && outbox.Metadata.Count > core.BulkLimit));
     }
 
     private static M._ILink LinkOf(Outbox outbox) => outbox.InFlight is not null ? new M.Link_Busy()

@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Availability.dfy has the SHA-256 91BA0C83DEF76CF28431793C9FB36C337B3580FF8C752BFF0FD34A1621F2F6D3
+// Availability.dfy has the SHA-256 0D48D9F0493D9D8FC6C06408BB25BE10E23C34884000268F885302A27D6D2911
 namespace Reference.Models.Compiled.Availability {
 
   internal partial class __default {
@@ -88,7 +88,7 @@ namespace Reference.Models.Compiled.Availability {
         return Reference.Models.Compiled.Availability.Guard.create_KeepsLeading();
       } else if (!((_1_l).dtor_leads)) {
         return Reference.Models.Compiled.Availability.Guard.create_Allowed();
-      } else if (!(((e).dtor_setsLagCheck) == ((Reference.Models.Compiled.Availability.__default.IsElected(e)) || ((_2_i).is_LagCheck)))) {
+      } else if (!(((e).dtor_setsLagCheck) == ((!((_0_was).dtor_leads)) || ((_2_i).is_LagCheck)))) {
         return Reference.Models.Compiled.Availability.Guard.create_SetsLagCheck();
       } else if (!((!((((_1_l).dtor_stored) < ((_1_l).dtor_end)) && (((Reference.Models.Compiled.Availability.__default.IsElected(e)) || (((_0_was).dtor_end) < ((_1_l).dtor_end))) || (((_0_was).dtor_stored) >= ((_0_was).dtor_end)))) || (((e).dtor_flushes) >= ((_1_l).dtor_end))) && (!((_2_i).is_LogFlushed) || ((((_1_l).dtor_stored) >= ((_2_i).dtor_offset)) || (((_1_l).dtor_stored) >= ((_1_l).dtor_end)))))) {
         return Reference.Models.Compiled.Availability.Guard.create_FlushesItsLog();
@@ -225,6 +225,16 @@ namespace Reference.Models.Compiled.Availability {
         return Reference.Models.Compiled.Availability.__default.JudgePartition(_1_p);
       }
     }
+    public static BigInteger OneIf(bool b) {
+      if (b) {
+        return BigInteger.One;
+      } else {
+        return BigInteger.Zero;
+      }
+    }
+    public static BigInteger RequestsAhead(Reference.Models.Compiled.Availability._IBacklog b) {
+      return (((Reference.Models.Compiled.Availability.__default.OneIf(((b).dtor_urgent).dtor_firstMetadata)) + (Reference.Models.Compiled.Availability.__default.OneIf(((b).dtor_urgent).dtor_ownOrders))) + (Reference.Models.Compiled.Availability.__default.OneIf(((b).dtor_urgent).dtor_bulkMetadata))) + (((((b).dtor_batch).Sign == 0) ? (BigInteger.Zero) : ((Dafny.Helpers.EuclideanDivision((((b).dtor_stops) + ((b).dtor_batch)) - (BigInteger.One), (b).dtor_batch)) + (Dafny.Helpers.EuclideanDivision((b).dtor_orders, (b).dtor_batch)))));
+    }
     public static Reference.Models.Compiled.Availability._IGuard JudgeOutbox(Reference.Models.Compiled.Availability._IOutboxStep e) {
       Reference.Models.Compiled.Availability._IOutbox _0_was = (e).dtor_before;
       Reference.Models.Compiled.Availability._IOutbox _1_o = (e).dtor_after;
@@ -235,6 +245,8 @@ namespace Reference.Models.Compiled.Availability {
         return Reference.Models.Compiled.Availability.Guard.create_AwaitsWhatItBegan();
       } else if (!((!((((_0_was).dtor_command).is_Queued) || ((((_0_was).dtor_command).is_InFlight) && (!(((e).dtor_input).is_Accepted)))) || (!(((_1_o).dtor_command).is_NoCommand))) && (!((_2_waits) && (((_0_was).dtor_command).is_InFlight)) || (((_1_o).dtor_command).is_InFlight)))) {
         return Reference.Models.Compiled.Availability.Guard.create_KeepsTheCommand();
+      } else if (!(!((((e).dtor_sends) && (((_1_o).dtor_command).is_Queued)) && ((_1_o).dtor_admitted)) || ((Reference.Models.Compiled.Availability.__default.RequestsAhead((_1_o).dtor_backlog)) < (Reference.Models.Compiled.Availability.__default.RequestsAhead((e).dtor_unsent))))) {
+        return Reference.Models.Compiled.Availability.Guard.create_WorksOffTheBacklog();
       } else {
         return Reference.Models.Compiled.Availability.Guard.create_Allowed();
       }
@@ -272,6 +284,7 @@ namespace Reference.Models.Compiled.Availability {
     bool is_SendsWhenIdle { get; }
     bool is_AwaitsWhatItBegan { get; }
     bool is_KeepsTheCommand { get; }
+    bool is_WorksOffTheBacklog { get; }
     _IGuard DowncastClone();
   }
   internal abstract class Guard : _IGuard {
@@ -375,6 +388,9 @@ namespace Reference.Models.Compiled.Availability {
     public static _IGuard create_KeepsTheCommand() {
       return new Guard_KeepsTheCommand();
     }
+    public static _IGuard create_WorksOffTheBacklog() {
+      return new Guard_WorksOffTheBacklog();
+    }
     public bool is_Allowed { get { return this is Guard_Allowed; } }
     public bool is_FollowsWhenTold { get { return this is Guard_FollowsWhenTold; } }
     public bool is_SendsItsRequest { get { return this is Guard_SendsItsRequest; } }
@@ -405,6 +421,7 @@ namespace Reference.Models.Compiled.Availability {
     public bool is_SendsWhenIdle { get { return this is Guard_SendsWhenIdle; } }
     public bool is_AwaitsWhatItBegan { get { return this is Guard_AwaitsWhatItBegan; } }
     public bool is_KeepsTheCommand { get { return this is Guard_KeepsTheCommand; } }
+    public bool is_WorksOffTheBacklog { get { return this is Guard_WorksOffTheBacklog; } }
     public static System.Collections.Generic.IEnumerable<_IGuard> AllSingletonConstructors {
       get {
         yield return Guard.create_Allowed();
@@ -437,6 +454,7 @@ namespace Reference.Models.Compiled.Availability {
         yield return Guard.create_SendsWhenIdle();
         yield return Guard.create_AwaitsWhatItBegan();
         yield return Guard.create_KeepsTheCommand();
+        yield return Guard.create_WorksOffTheBacklog();
       }
     }
     public abstract _IGuard DowncastClone();
@@ -1068,6 +1086,27 @@ namespace Reference.Models.Compiled.Availability {
     }
     public override string ToString() {
       string s = "Availability.Guard.KeepsTheCommand";
+      return s;
+    }
+  }
+  internal class Guard_WorksOffTheBacklog : Guard {
+    public Guard_WorksOffTheBacklog() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_WorksOffTheBacklog();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Availability.Guard_WorksOffTheBacklog;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 30;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Availability.Guard.WorksOffTheBacklog";
       return s;
     }
   }
@@ -3582,29 +3621,193 @@ namespace Reference.Models.Compiled.Availability {
     }
   }
 
+  internal interface _IBacklog {
+    bool is_Backlog { get; }
+    BigInteger dtor_stops { get; }
+    BigInteger dtor_orders { get; }
+    BigInteger dtor_batch { get; }
+    Reference.Models.Compiled.Availability._IUrgent dtor_urgent { get; }
+    _IBacklog DowncastClone();
+  }
+  internal class Backlog : _IBacklog {
+    public readonly BigInteger _stops;
+    public readonly BigInteger _orders;
+    public readonly BigInteger _batch;
+    public readonly Reference.Models.Compiled.Availability._IUrgent _urgent;
+    public Backlog(BigInteger stops, BigInteger orders, BigInteger batch, Reference.Models.Compiled.Availability._IUrgent urgent) {
+      this._stops = stops;
+      this._orders = orders;
+      this._batch = batch;
+      this._urgent = urgent;
+    }
+    public _IBacklog DowncastClone() {
+      if (this is _IBacklog dt) { return dt; }
+      return new Backlog(_stops, _orders, _batch, _urgent);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Availability.Backlog;
+      return oth != null && this._stops == oth._stops && this._orders == oth._orders && this._batch == oth._batch && object.Equals(this._urgent, oth._urgent);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._stops));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._orders));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._batch));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._urgent));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Availability.Backlog.Backlog";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._stops);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._orders);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._batch);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._urgent);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Availability._IBacklog theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Availability.Urgent.Default());
+    public static Reference.Models.Compiled.Availability._IBacklog Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IBacklog> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IBacklog>(Reference.Models.Compiled.Availability.Backlog.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IBacklog> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IBacklog create(BigInteger stops, BigInteger orders, BigInteger batch, Reference.Models.Compiled.Availability._IUrgent urgent) {
+      return new Backlog(stops, orders, batch, urgent);
+    }
+    public static _IBacklog create_Backlog(BigInteger stops, BigInteger orders, BigInteger batch, Reference.Models.Compiled.Availability._IUrgent urgent) {
+      return create(stops, orders, batch, urgent);
+    }
+    public bool is_Backlog { get { return true; } }
+    public BigInteger dtor_stops {
+      get {
+        return this._stops;
+      }
+    }
+    public BigInteger dtor_orders {
+      get {
+        return this._orders;
+      }
+    }
+    public BigInteger dtor_batch {
+      get {
+        return this._batch;
+      }
+    }
+    public Reference.Models.Compiled.Availability._IUrgent dtor_urgent {
+      get {
+        return this._urgent;
+      }
+    }
+  }
+
+  internal interface _IUrgent {
+    bool is_Urgent { get; }
+    bool dtor_firstMetadata { get; }
+    bool dtor_ownOrders { get; }
+    bool dtor_bulkMetadata { get; }
+    _IUrgent DowncastClone();
+  }
+  internal class Urgent : _IUrgent {
+    public readonly bool _firstMetadata;
+    public readonly bool _ownOrders;
+    public readonly bool _bulkMetadata;
+    public Urgent(bool firstMetadata, bool ownOrders, bool bulkMetadata) {
+      this._firstMetadata = firstMetadata;
+      this._ownOrders = ownOrders;
+      this._bulkMetadata = bulkMetadata;
+    }
+    public _IUrgent DowncastClone() {
+      if (this is _IUrgent dt) { return dt; }
+      return new Urgent(_firstMetadata, _ownOrders, _bulkMetadata);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Availability.Urgent;
+      return oth != null && this._firstMetadata == oth._firstMetadata && this._ownOrders == oth._ownOrders && this._bulkMetadata == oth._bulkMetadata;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._firstMetadata));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._ownOrders));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._bulkMetadata));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Availability.Urgent.Urgent";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._firstMetadata);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._ownOrders);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._bulkMetadata);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Availability._IUrgent theDefault = create(false, false, false);
+    public static Reference.Models.Compiled.Availability._IUrgent Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IUrgent> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IUrgent>(Reference.Models.Compiled.Availability.Urgent.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IUrgent> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IUrgent create(bool firstMetadata, bool ownOrders, bool bulkMetadata) {
+      return new Urgent(firstMetadata, ownOrders, bulkMetadata);
+    }
+    public static _IUrgent create_Urgent(bool firstMetadata, bool ownOrders, bool bulkMetadata) {
+      return create(firstMetadata, ownOrders, bulkMetadata);
+    }
+    public bool is_Urgent { get { return true; } }
+    public bool dtor_firstMetadata {
+      get {
+        return this._firstMetadata;
+      }
+    }
+    public bool dtor_ownOrders {
+      get {
+        return this._ownOrders;
+      }
+    }
+    public bool dtor_bulkMetadata {
+      get {
+        return this._bulkMetadata;
+      }
+    }
+  }
+
   internal interface _IOutbox {
     bool is_Outbox { get; }
     Reference.Models.Compiled.Availability._ICommand dtor_command { get; }
     Reference.Models.Compiled.Availability._ILink dtor_link { get; }
     bool dtor_admitted { get; }
+    Reference.Models.Compiled.Availability._IBacklog dtor_backlog { get; }
     _IOutbox DowncastClone();
   }
   internal class Outbox : _IOutbox {
     public readonly Reference.Models.Compiled.Availability._ICommand _command;
     public readonly Reference.Models.Compiled.Availability._ILink _link;
     public readonly bool _admitted;
-    public Outbox(Reference.Models.Compiled.Availability._ICommand command, Reference.Models.Compiled.Availability._ILink link, bool admitted) {
+    public readonly Reference.Models.Compiled.Availability._IBacklog _backlog;
+    public Outbox(Reference.Models.Compiled.Availability._ICommand command, Reference.Models.Compiled.Availability._ILink link, bool admitted, Reference.Models.Compiled.Availability._IBacklog backlog) {
       this._command = command;
       this._link = link;
       this._admitted = admitted;
+      this._backlog = backlog;
     }
     public _IOutbox DowncastClone() {
       if (this is _IOutbox dt) { return dt; }
-      return new Outbox(_command, _link, _admitted);
+      return new Outbox(_command, _link, _admitted, _backlog);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Availability.Outbox;
-      return oth != null && object.Equals(this._command, oth._command) && object.Equals(this._link, oth._link) && this._admitted == oth._admitted;
+      return oth != null && object.Equals(this._command, oth._command) && object.Equals(this._link, oth._link) && this._admitted == oth._admitted && object.Equals(this._backlog, oth._backlog);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -3612,6 +3815,7 @@ namespace Reference.Models.Compiled.Availability {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._command));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._link));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._admitted));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._backlog));
       return (int) hash;
     }
     public override string ToString() {
@@ -3622,10 +3826,12 @@ namespace Reference.Models.Compiled.Availability {
       s += Dafny.Helpers.ToString(this._link);
       s += ", ";
       s += Dafny.Helpers.ToString(this._admitted);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._backlog);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Availability._IOutbox theDefault = create(Reference.Models.Compiled.Availability.Command.Default(), Reference.Models.Compiled.Availability.Link.Default(), false);
+    private static readonly Reference.Models.Compiled.Availability._IOutbox theDefault = create(Reference.Models.Compiled.Availability.Command.Default(), Reference.Models.Compiled.Availability.Link.Default(), false, Reference.Models.Compiled.Availability.Backlog.Default());
     public static Reference.Models.Compiled.Availability._IOutbox Default() {
       return theDefault;
     }
@@ -3633,11 +3839,11 @@ namespace Reference.Models.Compiled.Availability {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IOutbox> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IOutbox create(Reference.Models.Compiled.Availability._ICommand command, Reference.Models.Compiled.Availability._ILink link, bool admitted) {
-      return new Outbox(command, link, admitted);
+    public static _IOutbox create(Reference.Models.Compiled.Availability._ICommand command, Reference.Models.Compiled.Availability._ILink link, bool admitted, Reference.Models.Compiled.Availability._IBacklog backlog) {
+      return new Outbox(command, link, admitted, backlog);
     }
-    public static _IOutbox create_Outbox(Reference.Models.Compiled.Availability._ICommand command, Reference.Models.Compiled.Availability._ILink link, bool admitted) {
-      return create(command, link, admitted);
+    public static _IOutbox create_Outbox(Reference.Models.Compiled.Availability._ICommand command, Reference.Models.Compiled.Availability._ILink link, bool admitted, Reference.Models.Compiled.Availability._IBacklog backlog) {
+      return create(command, link, admitted, backlog);
     }
     public bool is_Outbox { get { return true; } }
     public Reference.Models.Compiled.Availability._ICommand dtor_command {
@@ -3653,6 +3859,11 @@ namespace Reference.Models.Compiled.Availability {
     public bool dtor_admitted {
       get {
         return this._admitted;
+      }
+    }
+    public Reference.Models.Compiled.Availability._IBacklog dtor_backlog {
+      get {
+        return this._backlog;
       }
     }
   }
@@ -3793,6 +4004,7 @@ namespace Reference.Models.Compiled.Availability {
     Reference.Models.Compiled.Availability._IOutbox dtor_after { get; }
     bool dtor_sends { get; }
     bool dtor_setsRetry { get; }
+    Reference.Models.Compiled.Availability._IBacklog dtor_unsent { get; }
     _IOutboxStep DowncastClone();
   }
   internal class OutboxStep : _IOutboxStep {
@@ -3801,20 +4013,22 @@ namespace Reference.Models.Compiled.Availability {
     public readonly Reference.Models.Compiled.Availability._IOutbox _after;
     public readonly bool _sends;
     public readonly bool _setsRetry;
-    public OutboxStep(Reference.Models.Compiled.Availability._IOutbox before, Reference.Models.Compiled.Availability._IOutboxInput input, Reference.Models.Compiled.Availability._IOutbox after, bool sends, bool setsRetry) {
+    public readonly Reference.Models.Compiled.Availability._IBacklog _unsent;
+    public OutboxStep(Reference.Models.Compiled.Availability._IOutbox before, Reference.Models.Compiled.Availability._IOutboxInput input, Reference.Models.Compiled.Availability._IOutbox after, bool sends, bool setsRetry, Reference.Models.Compiled.Availability._IBacklog unsent) {
       this._before = before;
       this._input = input;
       this._after = after;
       this._sends = sends;
       this._setsRetry = setsRetry;
+      this._unsent = unsent;
     }
     public _IOutboxStep DowncastClone() {
       if (this is _IOutboxStep dt) { return dt; }
-      return new OutboxStep(_before, _input, _after, _sends, _setsRetry);
+      return new OutboxStep(_before, _input, _after, _sends, _setsRetry, _unsent);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Availability.OutboxStep;
-      return oth != null && object.Equals(this._before, oth._before) && object.Equals(this._input, oth._input) && object.Equals(this._after, oth._after) && this._sends == oth._sends && this._setsRetry == oth._setsRetry;
+      return oth != null && object.Equals(this._before, oth._before) && object.Equals(this._input, oth._input) && object.Equals(this._after, oth._after) && this._sends == oth._sends && this._setsRetry == oth._setsRetry && object.Equals(this._unsent, oth._unsent);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -3824,6 +4038,7 @@ namespace Reference.Models.Compiled.Availability {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._after));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._sends));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._setsRetry));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._unsent));
       return (int) hash;
     }
     public override string ToString() {
@@ -3838,10 +4053,12 @@ namespace Reference.Models.Compiled.Availability {
       s += Dafny.Helpers.ToString(this._sends);
       s += ", ";
       s += Dafny.Helpers.ToString(this._setsRetry);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._unsent);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Availability._IOutboxStep theDefault = create(Reference.Models.Compiled.Availability.Outbox.Default(), Reference.Models.Compiled.Availability.OutboxInput.Default(), Reference.Models.Compiled.Availability.Outbox.Default(), false, false);
+    private static readonly Reference.Models.Compiled.Availability._IOutboxStep theDefault = create(Reference.Models.Compiled.Availability.Outbox.Default(), Reference.Models.Compiled.Availability.OutboxInput.Default(), Reference.Models.Compiled.Availability.Outbox.Default(), false, false, Reference.Models.Compiled.Availability.Backlog.Default());
     public static Reference.Models.Compiled.Availability._IOutboxStep Default() {
       return theDefault;
     }
@@ -3849,11 +4066,11 @@ namespace Reference.Models.Compiled.Availability {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Availability._IOutboxStep> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IOutboxStep create(Reference.Models.Compiled.Availability._IOutbox before, Reference.Models.Compiled.Availability._IOutboxInput input, Reference.Models.Compiled.Availability._IOutbox after, bool sends, bool setsRetry) {
-      return new OutboxStep(before, input, after, sends, setsRetry);
+    public static _IOutboxStep create(Reference.Models.Compiled.Availability._IOutbox before, Reference.Models.Compiled.Availability._IOutboxInput input, Reference.Models.Compiled.Availability._IOutbox after, bool sends, bool setsRetry, Reference.Models.Compiled.Availability._IBacklog unsent) {
+      return new OutboxStep(before, input, after, sends, setsRetry, unsent);
     }
-    public static _IOutboxStep create_OutboxStep(Reference.Models.Compiled.Availability._IOutbox before, Reference.Models.Compiled.Availability._IOutboxInput input, Reference.Models.Compiled.Availability._IOutbox after, bool sends, bool setsRetry) {
-      return create(before, input, after, sends, setsRetry);
+    public static _IOutboxStep create_OutboxStep(Reference.Models.Compiled.Availability._IOutbox before, Reference.Models.Compiled.Availability._IOutboxInput input, Reference.Models.Compiled.Availability._IOutbox after, bool sends, bool setsRetry, Reference.Models.Compiled.Availability._IBacklog unsent) {
+      return create(before, input, after, sends, setsRetry, unsent);
     }
     public bool is_OutboxStep { get { return true; } }
     public Reference.Models.Compiled.Availability._IOutbox dtor_before {
@@ -3879,6 +4096,11 @@ namespace Reference.Models.Compiled.Availability {
     public bool dtor_setsRetry {
       get {
         return this._setsRetry;
+      }
+    }
+    public Reference.Models.Compiled.Availability._IBacklog dtor_unsent {
+      get {
+        return this._unsent;
       }
     }
   }

@@ -17,6 +17,9 @@ public partial class Controller
     /// <summary>With more pending partitions than this, the controller handles the urgent ones first.</summary>
     protected virtual int Bulk => settings.Bulk;
 
+    /// <summary><see cref="Bulk"/>, for the proved model's judge.</summary>
+    internal int BulkLimit => Bulk;
+
     /// <summary>
     /// Runs the pending leader and ISR checks. Above <see cref="Bulk"/> partitions, those that need a new leader are
     /// handled at once, and the rest wait until the new leaders are stored and sent to the brokers.

@@ -95,7 +95,7 @@ public partial class Replica
     protected virtual Step Lead(ReplicaState s, long nowMs, IsrChange? change)
     {
         var epochs = EpochsOnElection(s);
-        var lead = new Leadership(s.Log.End, FollowersOf(s, nowMs, []),
+        var lead = new Leadership(s.Log.End, KeepingLag(s, FollowersOf(s, nowMs, [])),
             s.Lead?.CommitWaiters ?? [], s.Lead?.LocalWaiters ?? [], change, s.Lead?.Producers)
         {
             Verifications = s.Lead?.Verifications ?? [],
@@ -113,11 +113,20 @@ public partial class Replica
         var effects = ImmutableArray.CreateBuilder<ReplicaEffect>();
         if (s.Lead is null) effects.Add(new StopFetching());
         if (!epochs.Equals(s.Log.Epochs)) effects.Add(new WriteEpoch(epochs.Last, s.Log.End));
-        effects.Add(new SetAlarm(ReplicaAlarm.LagCheck));
+        if (s.Lead is null) effects.Add(new SetAlarm(ReplicaAlarm.LagCheck));
         effects.Add(new SetAlarm(ReplicaAlarm.Checkpoint));
         if (AcknowledgedEnd(next) < next.Log.End) effects.Add(new Flush(next.Log.End));
         return new Step(next, effects.ToImmutable()).Then(ClearElrIfDue).Then(Advance);
     }
+
+    /// <summary>A leader that stays in a new epoch remembers since when each member of the ISR has lacked records.
+    /// Otherwise a series of epochs would keep a dead follower in the ISR, and nothing would be committed.</summary>
+    [Rule("REPL-ISR-10")]
+    private static ImmutableArray<Follower> KeepingLag(ReplicaState s, ImmutableArray<Follower> fresh) =>
+        s.Lead is null ? fresh : ImmutableArray.CreateRange(fresh, follower =>
+            FollowerOf(s, follower.Broker) is { } old && old.EndOffset != s.Log.End
+                ? follower with { CaughtUpMs = Math.Min(follower.CaughtUpMs, old.CaughtUpMs) }
+                : follower);
 
     /// <summary>Called when a leader has restarted and its leader epoch hasn't changed. The leader reads the partition
     /// state from ZooKeeper, to learn the current ISR. Until the response arrives, the leader commits only records that

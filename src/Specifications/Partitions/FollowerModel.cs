@@ -10,6 +10,9 @@ namespace Reference.Specifications.Partitions;
 internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     ImmutableArray<(FetchReceived Request, long LeaderEnd)> Fetches)
 {
+    /// <summary>The fetches of the same leader's previous epoch, if they left records to fetch (REPL-ISR-10).</summary>
+    public FollowerModel? Earlier { get; init; }
+
     /// <summary>The end of the follower's log, or −1 before the follower's first fetch.</summary>
     public long End => Fetches.IsEmpty ? -1 : Fetches[^1].Request.Offset;
 
@@ -21,7 +24,8 @@ internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     /// <summary>Returns whether the follower has had all that the leader had at some moment from the given time
     /// onwards (REPL-ISR-4).</summary>
     /// <param name="laterFetches">How many further fetches it may have needed for that.</param>
-    public bool WasCaughtUpSince(long timeMs, int laterFetches) => InIsrAtMs >= timeMs
+    public bool WasCaughtUpSince(long timeMs, int laterFetches) =>
+        (InIsrAtMs >= timeMs && Earlier?.WasCaughtUpSince(timeMs, laterFetches) != false)
         || Fetches.Index().Any(then => then.Item.Request.NowMs >= timeMs
             && Fetches.Skip(then.Index).Take(1 + laterFetches).Any(f => f.Request.Offset >= then.Item.LeaderEnd));
 }

@@ -121,6 +121,7 @@ internal sealed partial class OneReplicaWorld
 
     private void Obey(LeaderAndIsrReceived command)
     {
+        var behind = _followers.RemoveAll(follower => follower.End == Disk.End);
         if (!_hasRole || command.State.LeaderEpoch > _epoch)
         {
             if (!Leads) _batches = Disk.Idempotent;
@@ -133,7 +134,10 @@ internal sealed partial class OneReplicaWorld
         Learn(command.State);
         _replicas = command.Replicas;
         _followers = [.. _replicas.Where(broker => Leads && broker != Me).Select(broker =>
-            FollowerOn(broker) ?? new(broker, _known!.Isr.Contains(broker) ? _nowMs : null, []))];
+            FollowerOn(broker) ?? new(broker, _known!.Isr.Contains(broker) ? _nowMs : null, [])
+            {
+                Earlier = behind.FirstOrDefault(follower => follower.Broker == broker),
+            })];
     }
 
     private void Learn(PartitionState state) => _known = state.Version > _known!.Version ? state : _known;

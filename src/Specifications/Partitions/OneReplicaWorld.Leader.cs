@@ -25,7 +25,7 @@ internal sealed partial class OneReplicaWorld
     private bool Lags(BrokerId broker, long nowMs, int laterFetches = 1) => FollowerOn(broker) is { } follower
         && follower.End != Disk.End && !follower.WasCaughtUpSince(nowMs - PartitionChecks.MaxLagMs, laterFetches);
 
-    private bool MustLeave(BrokerId broker) => Lags(broker, _nowMs, FollowerOn(broker)?.Fetches.Length ?? 0);
+    private bool MustLeave(BrokerId broker) => Lags(broker, _nowMs, laterFetches: int.MaxValue - 1);
 
     private FetchReceived AnyFetch()
     {

@@ -30,6 +30,7 @@ public class AvailabilityTests
     [Theory]
     [InlineData(typeof(OverlooksTheDead), "ElectsAtOnce"), InlineData(typeof(TellsNobody), "TellsTheReplicas")]
     [InlineData(typeof(PausesForEver), "AwaitsWhatItBegan"), InlineData(typeof(DropsFailedCommands), "KeepsTheCommand")]
+    [InlineData(typeof(PrefersMetadata), "WorksOffTheBacklog")]
     public void A_controller_with_a_liveness_bug_violates_the_matching_guard_of_the_proved_model(
         Type wrong, string duty)
     {
@@ -89,6 +90,12 @@ public class AvailabilityTests
     {
         protected override Step<C.ControllerState, C.Effect> BackOff(C.ControllerState s, BrokerId id, C.Outbox old) =>
             new(base.BackOff(s, id, old).State, []);
+    }
+
+    public class PrefersMetadata(C.ControllerSettings settings) : C.Controller(settings)
+    {
+        protected override bool SendsMetadataFirst(C.Outbox outbox) =>
+            outbox.NeedsFirstMetadata || outbox.Metadata.Values.Any(order => order.State.Version > 0);
     }
 
     public class DropsFailedCommands(C.ControllerSettings settings) : C.Controller(settings)

@@ -65,6 +65,19 @@ public class ReplicaIsrTests
         ], step.Effects.ToArray());
     }
 
+    [Fact, Trait("Rule", "REPL-ISR-10")]
+    public void A_new_epoch_of_the_same_leader_restarts_the_lag_only_of_followers_that_have_all_records()
+    {
+        var leader = Leader().After(Fetch(2, 5), new LeaderAndIsrReceived(State(1, 4, All, version: 8), All, 1040));
+        var step = leader.Take(new AlarmFired(ReplicaAlarm.LagCheck, 1051));
+        Assert.Equal([new(1), new(2)], Assert.Single(step.Effects.OfType<WriteIsr>()).Isr);
+    }
+
+    [Fact, Trait("Rule", "REPL-ISR-10")]
+    public void A_new_epoch_of_the_same_leader_does_not_put_off_the_lag_check() =>
+        Assert.DoesNotContain(Leader().Take(new LeaderAndIsrReceived(State(1, 4, All, version: 8), All, 1040)).Effects,
+            e => e is SetAlarm(ReplicaAlarm.LagCheck));
+
     [Fact, Trait("Rule", "REPL-ISR-4")]
     public void A_follower_that_reaches_the_log_end_of_its_previous_fetch_stays_in_the_ISR()
     {
