@@ -65,6 +65,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
     private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
     private const int QuietMs = 1000;
+    private const int RecheckMs = 2000;     // longer than a replica's pause before a retry
 
     private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
@@ -81,7 +82,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private long _quietFromMs;      // from when only partitions that are behind seem to need the connection
     private int _shortPolls;
     private long _patienceMs = PreemptShortAfterMs;
-    private bool _isRunning, _isWatched, _isUnreachable;
+    private long _failedAtMs;
+    private bool _isRunning, _isWatched, _isRechecking;
+    private volatile bool _isUnreachable;
 
     /// <summary>Starts to fetch a partition's records from the given offset.</summary>
     public void Fetch(HostedPartition partition, LeaderEpoch epoch, long from)
@@ -438,8 +441,47 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private void ReportReached()
     {
         log.LogInformation("broker {Leader} can be reached again", leader);
-        _isUnreachable = false;
-        host.Contacts.NoteLeader(leader, isReached: true);
+        NoteLeader(isReached: true);
+    }
+
+    private void NoteLeader(bool isReached)
+    {
+        lock (_gate)
+        {
+            _isUnreachable = !isReached;
+            if (!isReached) _failedAtMs = host.Clock.NowMs;
+            host.Contacts.NoteLeader(leader, isReached);
+        }
+    }
+
+    /// <summary>Keeps trying an unreachable broker after it has lost its partitions, because the controller gives them
+    /// back only when this broker stops reporting it.</summary>
+    [Rule("CTRL-REACH-6")]
+    private async Task RecheckAsync()
+    {
+        lock (_gate)
+        {
+            if (_isRechecking) return;
+            _isRechecking = true;
+        }
+        while (await host.Clock.TryDelay(RecheckMs, closing).ConfigureAwait(false))
+        {
+            lock (_gate)
+            {
+                _isRechecking = _isUnreachable;
+                if (!_isRechecking) return;
+                if (_isRunning || host.Clock.NowMs - _failedAtMs < RecheckMs) continue;
+            }
+            try
+            {
+                using var connection = await cluster.Connect(leader, closing).ConfigureAwait(false);
+                ReportReached();
+            }
+            catch (Exception e) when (e is IOException or OperationCanceledException)
+            {
+                // The report stands.
+            }
+        }
     }
 
     /// <summary>Tells the follower replicas that use this fetcher that their leader is unreachable. Each replica
@@ -461,10 +503,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         if (!_isUnreachable && !closing.IsCancellationRequested)
             log.LogWarning("broker {Leader} can't be reached, so {Count} partitions fall behind: {Why}",
                 leader, waiting.Count, why.Message);
-        _isUnreachable = true;
-        host.Contacts.NoteLeader(leader, isReached: false);
+        NoteLeader(isReached: false);
         host.Post(Work.Of(() =>
         {
+            host.Watch(RecheckAsync());
             foreach (var (partition, epoch) in waiting) partition.Take(new LeaderUnreachable(epoch));
         }));
     }

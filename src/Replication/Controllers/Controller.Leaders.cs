@@ -75,7 +75,7 @@ public partial class Controller
     /// to change.</summary>
     private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view)
     {
-        if (PassedOver(s, id, view) is { IsEmpty: false } passed) s = s with { Doubted = s.Doubted.Union(passed) };
+        s = DoubtingPassedOver(s, id, view);
         if (view.State is not null) return NextState(s, id, view, view.State);
         return FirstState(s, view) is { } first ? WithFirstElr(s, id, view, first) : null;
     }
@@ -112,7 +112,7 @@ public partial class Controller
         var leader = KeepsLeader(s, view, current, isr)
             ? current.Leader
             : ElectLeader(s, id, view, isr, elr, lastKnown);
-        var nextIsr = NextIsr(s, leader, isr);
+        var nextIsr = WithoutStranded(s, id, NextIsr(s, leader, isr), current.Leader, leader);
         var nextElr = NextElr(s, id, leader, isr, elr, nextIsr);
         var same = leader == current.Leader && nextIsr.Equals(current.Isr) && nextElr.Equals(current.Elr);
         if (same && !view.NeedsNewEpoch && view.Suspects.IsEmpty) return null;
@@ -152,7 +152,7 @@ public partial class Controller
     }
 
     private bool PreferredCanLead(ControllerState s, PartitionView view, BrokerSet isr) =>
-        view.Replicas is [var preferred, ..]
+        view.Replicas is [var preferred, ..] && s.Reach.Missed.GetValueOrDefault(preferred) < PatientRounds
         && isr.Contains(preferred) && IsLive(s, preferred) && !s.ShuttingDown.Contains(preferred);
 
     /// <summary>Chooses a partition's next leader, or returns <see cref="BrokerId.None"/> if no live replica can lead.
@@ -354,7 +354,8 @@ public partial class Controller
                     .Select(p => p.Key)
                     .ToImmutableArray()))
             .Where(p => p.Away.Length * 100 > settings.LeaderImbalancePercent * p.All)
-            .SelectMany(p => p.Away);
+            .SelectMany(p => p.Away)
+            .Where(id => IsPreferredReached(s, s.Partitions[id]));
         return Done(RequestPreferred(s, wanted), new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs));
     }
 

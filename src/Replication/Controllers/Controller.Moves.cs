@@ -66,12 +66,14 @@ public partial class Controller
     {
         var view = s.Partitions[id];
         var (current, gone) = (view.State!, BrokerSet.Of(view.Replicas.Except(replicas)));
-        return NextState(s, id, view with { Replicas = replicas, NeedsNewEpoch = true }, current with
+        var remaining = current with
         {
             Isr = current.Isr.Except(gone),
             Elr = current.Elr.Except(gone),
             LastKnown = current.LastKnown.Except(gone),
-        })!;
+        };
+        var moved = view with { Replicas = replicas, NeedsNewEpoch = true, State = remaining };
+        return NextState(DoubtingPassedOver(s, id, moved), id, moved, remaining)!;
     }
 
     /// <summary>

@@ -108,7 +108,7 @@ public partial class Controller
         if (ReachesEnough(s)) return CountRound(s).Then(next);
         if (s.Reach.LonelyRounds + 1 >= PatientRounds) return GiveWay(s);
 
-        var lonely = NextRound(s.Reach) with { LonelyRounds = s.Reach.LonelyRounds + 1 };
+        var lonely = NextRound(s) with { LonelyRounds = s.Reach.LonelyRounds + 1 };
         return Done(s with { Reach = lonely }, next);
     }
 
@@ -146,8 +146,9 @@ public partial class Controller
     /// </summary>
     private Step CountRound(ControllerState s)
     {
-        var unheard = s.Reach.Heard.IsEmpty ? BrokerSet.Empty : Others(s).Except(s.Reach.Heard);
-        var missed = unheard.ToImmutableSortedDictionary(
+        var next = NextRound(s);
+        s = s with { Reach = s.Reach with { Complaints = next.Complaints } };
+        var missed = s.Reach.Heard.IsEmpty ? next.Missed : next.Missed.Keys.ToImmutableSortedDictionary(
             broker => broker, broker => Math.Min(s.Reach.Missed.GetValueOrDefault(broker) + 1, PatientRounds));
         var isAccused = IsAccused(s);
         var stuck = s.Partitions
@@ -157,7 +158,7 @@ public partial class Controller
         var due = stuck.Where(p => p.Value.Item2 >= PatientRounds).Select(p => p.Key).ToImmutableArray();
         var counted = s with
         {
-            Reach = NextRound(s.Reach) with { Missed = missed, Stuck = stuck },
+            Reach = next with { Missed = missed, Stuck = stuck },
             ToCheck = s.ToCheck.Union(due),
         };
         var silent = Silent(counted).Except(Silent(s)).Except(s.Doubted);
@@ -175,8 +176,7 @@ public partial class Controller
     protected virtual bool IsStuck(ControllerState s, PartitionId id, PartitionView view)
     {
         if (view.State is not { } state || state.Leader == BrokerId.None) return false;
-        var ready = BrokerSet.Of(view.Replicas
-            .Where(replica => s.Reach.Complaints.TryGetValue(replica, out var named) && named.Contains(state.Leader)));
+        var ready = BrokerSet.Of(view.Replicas.Where(replica => Complains(s, replica, state.Leader)));
         var isDeserted =
             state.Isr.Remove(state.Leader).IsSubsetOf(ready) && state.Leader == settings.Me && IsAccused(s);
         return (isDeserted || state.Isr.Count < MinInsyncReplicas(s, id.Topic)) && CanCommit(s, id, view, ready);
@@ -218,8 +218,41 @@ public partial class Controller
         return staying.Count >= MinInsyncReplicas(s, id.Topic) && staying.Any(complete.Contains);
     }
 
-    private static Reach NextRound(Reach reach) =>
-        new() { Refusing = reach.Refusing, YieldedEpoch = reach.YieldedEpoch };
+    /// <summary>
+    /// Returns whether the controller and a partition's other replicas reach its preferred replica, as far as is known.
+    /// Its place in the ISR shows only that it reaches the leader.
+    /// </summary>
+    [Rule("CTRL-REACH-6")]
+    protected virtual bool IsPreferredReached(ControllerState s, PartitionView view) =>
+        !s.Reach.Missed.ContainsKey(view.Replicas[0]) && !view.Replicas.Any(r => Complains(s, r, view.Replicas[0]));
+
+    /// <summary>
+    /// When one live leader hands over to another, drops the followers that can fetch from neither. The new leader
+    /// doesn't know for how long they have lagged, and would wait for them all over again.
+    /// </summary>
+    [Rule("CTRL-REACH-7")]
+    private BrokerSet WithoutStranded(ControllerState s, PartitionId id, BrokerSet isr, BrokerId old, BrokerId leader)
+    {
+        if (s.Reach.Complaints.IsEmpty || leader == old || !IsLive(s, old)) return isr;
+        var rest = isr;
+        foreach (var follower in isr.Remove(leader))
+            if (Complains(s, follower, old) && Complains(s, follower, leader)) rest = rest.Remove(follower);
+        return rest.Count >= MinInsyncReplicas(s, id.Topic) ? rest : isr;
+    }
+
+    private ControllerState DoubtingPassedOver(ControllerState s, PartitionId id, PartitionView view) =>
+        PassedOver(s, id, view) is { IsEmpty: false } passed ? s with { Doubted = s.Doubted.Union(passed) } : s;
+
+    private static bool Complains(ControllerState s, BrokerId follower, BrokerId leader) =>
+        s.Reach.Complaints.TryGetValue(follower, out var named) && named.Contains(leader);
+
+    private Reach NextRound(ControllerState s) => new()
+    {
+        Refusing = s.Reach.Refusing,
+        YieldedEpoch = s.Reach.YieldedEpoch,
+        Missed = Others(s).Except(s.Reach.Heard).ToImmutableSortedDictionary(broker => broker, _ => 0),
+        Complaints = s.Reach.Complaints.RemoveRange(s.Reach.Complaints.Keys.Except(s.Reach.Heard.Add(settings.Me))),
+    };
 
     private static int RoundsStuck(ControllerState s, PartitionId id, PartitionView view) =>
         s.Reach.Stuck.TryGetValue(id, out var stuck) && stuck.Version == view.State?.Version ? stuck.Rounds : 0;

@@ -18,7 +18,8 @@ internal sealed partial record Reach : IFingerprinted
     public BrokerSet Heard { get; init; } = BrokerSet.Empty;
 
     /// <summary>
-    /// For each broker, the leaders that it can't fetch from, according to its last probe response in this round.
+    /// For each broker, the leaders that it can't fetch from, according to its last probe response. The entry of
+    /// another broker goes when it misses a round.
     /// </summary>
     public ImmutableSortedDictionary<BrokerId, BrokerSet> Complaints { get; init; } =
         ImmutableSortedDictionary<BrokerId, BrokerSet>.Empty;
@@ -30,6 +31,7 @@ internal sealed partial record Reach : IFingerprinted
 
     /// <summary>
     /// For each broker, the number of consecutive probe rounds that it has missed while enough other brokers answered.
+    /// The number is 0 if too few did, and a broker that has answered has no entry.
     /// </summary>
     public ImmutableSortedDictionary<BrokerId, int> Missed { get; init; } =
         ImmutableSortedDictionary<BrokerId, int>.Empty;

@@ -11,19 +11,25 @@ namespace Reference.Worlds.Catalog;
 internal static class TimedClusterWorlds
 {
     private const string Crashes = "is killed, loses power, freezes or is cut off",
-        Links = "is killed, isolated, refused, hidden or silent";
+        Links = "is killed, isolated, refused, hidden or silent",
+        AnyCuts = "leaders are rebalanced, links are cut for good, two still reach each other and the ensemble";
 
     private static readonly TimedClusterSetup Partition = new(Kill, PowerLoss, Freeze, CutOff),
-        Reach = new(Kill, Isolation, Refusal, Hiding, Silence);
+        Reach = new(Kill, Isolation, Refusal, Hiding, Silence),
+        Graphs = new(Cuts) { OnlyLosesLeader = true, Rebalances = true, Graphs = BrokerGraph.WithMajority };
 
     public static WorldEntry Walked { get; } = Of("failover-brokers", "a busy controller, and 2 faults of any kind",
-        new([.. Enum.GetValues<Outage>().Except([None])]) { Faults = 2, EndsAtAnyMoment = true, IsBusy = true });
+        new([.. Enum.GetValues<Outage>().Except([None, Cuts])]) { Faults = 2, EndsAtAnyMoment = true, IsBusy = true });
 
     public static WorldEntry LostLeader { get; } =
         Of("failover-reach-leader", $"the leader {Links} for good", Reach with { OnlyLosesLeader = true });
 
     public static WorldEntry Busy { get; } = Of("failover-busy", "a busy controller, and a leader that falls silent",
         new(Silence) { OnlyLosesLeader = true, Controllers = [2], IsBusy = true });
+
+    public static WorldEntry Rebalancing { get; } = Of("failover-rebalance",
+        "leaders are rebalanced, the preferred one is hidden or silent for good",
+        new(Hiding, Silence) { OnlyLosesLeader = true, Rebalances = true });
 
     public static ImmutableArray<ExploredWorld> Explored { get; } =
     [
@@ -38,13 +44,16 @@ internal static class TimedClusterWorlds
             new(Silence) { IsBusy = true }),
         Long("failover-reach-2", "twice, one is isolated and may return, the leader is the first controller",
             new(Isolation) { Faults = 2, Controllers = [1] }),
+        Rebalancing.ToExplored(),
+        Long("failover-links", AnyCuts, Graphs),
+        Long("failover-links-1", AnyCuts, Graphs with { MinInSync = 1 }),
     ];
 
     internal static WorldEntry Of(string name, string faults, TimedClusterSetup setup)
     {
         var entry = WorldEntry.Of(name, Areas.Controllers,
-            () => $"failover with clocks: 3 brokers, min.insync.replicas=2, {faults}", TimedClusterSetup.Size + 2,
-            variant => Start(variant, seed: 0),
+            () => $"failover with clocks: 3 brokers, min.insync.replicas={setup.MinInSync}, {faults}",
+            TimedClusterSetup.Size + 2, variant => Start(variant, seed: 0),
             typeof(Replica), typeof(Controller), typeof(Registrar), typeof(ControllerFence));
         return entry with { Proof = Proof.Invariants, Search = Search };
 

@@ -24,13 +24,16 @@ internal sealed partial record TimedCluster
     [NotInFingerprint("a run ends when an invariant is broken")]
     private Breach? _breach;
 
-    private BrokerSet Healthy => All.Remove(Id(_victim));
+    private BrokerSet Healthy => _outage == Outage.Cuts ? _majority : All.Remove(Id(_victim));
+
+    private bool MustServe => _outage != Outage.Cuts || !_majority.IsEmpty;
 
     /// <summary>The ticks that recovery may take. spec/invariants.md explains the sums.</summary>
     private int Deadline => (_outage, IsController: ControllerId == Id(_victim)) switch
     {
         _ when Setup.Faults > 1 => ReturnTicks + PromisedTicks,
         (Outage.None, _) => ReturnTicks,
+        (Outage.Cuts, _) => PromisedTicks,
         (Outage.Kill, _) => 1,
         (Outage.PowerLoss or Outage.Freeze or Outage.CutOff, IsController: true) => Setup.SessionTicks + 1,
         (Outage.Isolation, IsController: true) => Controller.PatientRounds + LagTicks + 2,
@@ -47,7 +50,7 @@ internal sealed partial record TimedCluster
 
     private void CheckDeadline()
     {
-        if (_ticksLeft > 0) return;
+        if (_ticksLeft > 0 || !MustServe) return;
         Check(ClusterProgress.HealthyReplicasCommit, (_isServed ? 0 : 1, 0), () => Missed(
             "Two healthy brokers commit nothing.", "Yet the client's record isn't acknowledged."));
         var unfinished = Unfinished();
@@ -65,7 +68,7 @@ internal sealed partial record TimedCluster
             var (i, replica) = (id.Value - 1, ReplicaOf(id.Value - 1));
             if (replica.Lead is not null && id != stored.Leader && ReachesEnsemble(i))
                 return $"Yet broker {id} still leads an old epoch.";
-            if (i == _victim) continue;
+            if (i == _victim || (_outage == Outage.Cuts && !IsWellConnected(i))) continue;
             if (_brokers[i].Leader != stored.Leader) return $"Yet broker {id} doesn't name the leader to clients.";
             if (!stored.Isr.Contains(id)) return $"Yet broker {id} isn't in the ISR.";
             if (_acknowledged.Any(promise => promise.Offset >= replica.HighWatermark))
@@ -76,6 +79,9 @@ internal sealed partial record TimedCluster
         return others.Where(id => !IsLed(id)).Select(id => $"Yet the partition {id} has no leader that answers.")
             .FirstOrDefault();
     }
+
+    private bool IsWellConnected(int i) => ReachesEnsemble(i) && _graph.Connects(i, ControllerId!.Value.Value - 1)
+        && Stored!.Leader is { Value: > 0 } leader && _graph.Connects(i, leader.Value - 1);
 
     /// <summary>An unresponsive controller may lead partitions whose replicas aren't simulated, since only followers
     /// would report it.</summary>
@@ -116,8 +122,8 @@ internal sealed partial record TimedCluster
         CheckIsInTime("Yet the leader epoch or the ISR still changes.");
     }
 
-    private void CheckIsInTime(string fact) =>
-        Check(ClusterProgress.FailoversEnd, _ticksLeft != Overdue, () => Missed("A failover doesn't end.", fact));
+    private void CheckIsInTime(string fact) => Check(ClusterProgress.FailoversEnd,
+        _ticksLeft != Overdue || !MustServe, () => Missed("A failover doesn't end.", fact));
 
     private void CheckRoles(int writer, BrokerSet had, BrokerSet has, string role)
     {

@@ -21,8 +21,11 @@ internal sealed partial record TimedCluster
 
     private ImmutableArray<Promise> _acknowledged = [];
 
-    /// <summary>The leader in the metadata of a healthy broker.</summary>
-    private int NamedLeader => Math.Max(Nobody, _brokers[_victim == 0 ? 1 : 0].Leader.Value - 1);
+    /// <summary>The leader in the metadata of a healthy broker. While links are cut, the producer asks all brokers, and
+    /// believes the latest leader epoch.</summary>
+    private int NamedLeader => Math.Max(Nobody, _outage == Outage.Cuts && _brokers.Any(b => b.Leader == Stored!.Leader)
+        ? Stored!.Leader.Value - 1
+        : _brokers[_victim == 0 ? 1 : 0].Leader.Value - 1);
 
     /// <summary>The producer waits for its response, unless it hears of another leader.</summary>
     private bool WantsToWrite => !_hasSent && (_awaited == Nobody || _awaited != NamedLeader);
@@ -62,7 +65,7 @@ internal sealed partial record TimedCluster
         var record = _replicas[i].Value.Disk.Records![(int)answer.BaseOffset];
         var copies = _replicas.Count(node => node.Value.Disk.Records!.Contains(record));
         _acknowledged = _acknowledged.Add(new(answer.BaseOffset, record, ReplicaOf(i).EnteredEpoch,
-            Math.Min(copies, TimedClusterSetup.MinInSync), TimedClusterSetup.MinInSync));
+            Math.Min(copies, Setup.MinInSync), Setup.MinInSync));
         if (i != 0) Reached |= NewLeaderAcknowledges;
         Note(i, () => $"acknowledges {record.Name()}");
     }

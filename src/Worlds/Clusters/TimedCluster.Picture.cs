@@ -20,7 +20,8 @@ internal sealed partial record TimedCluster : IPlayable<TimedCluster>, IComparab
             Nodes = [.. picture.Nodes.Select((node, i) => i >= Size || Unheard(i) == 0 ? node
                 : node with { SessionLeft = 1 - ((double)Unheard(i) / Setup.SessionTicks) })],
             Caption = (ControllerId is { } id ? $"Broker {id} is the controller." : "No broker is the controller.")
-                + (_outage == Outage.None ? "" : $" Broker {_victim + 1} {TextOf(_outage)}.")
+                + (_outage == Outage.None ? "" : _outage == Outage.Cuts ? $" These links are cut: {_graph}."
+                    : $" Broker {_victim + 1} {TextOf(_outage)}.")
                 + (_ticksLeft > 0 ? $" The cluster has {Words.Count(_ticksLeft, "tick")} to recover." : ""),
         };
     }
@@ -63,6 +64,8 @@ internal sealed partial record TimedCluster : IPlayable<TimedCluster>, IComparab
             Seat => Diagram.At(node, "starts as the controller"),
             Create => Diagram.At(Diagram.Client, "creates a topic"),
             Mend => Diagram.At(node, "is back", kind: ChoiceKind.Restart),
+            _ when move.Detail == (int)Outage.Cuts =>
+                Diagram.At(Diagram.Client, $"cuts {new BrokerGraph(move.Other)}", kind: ChoiceKind.OtherFault),
             _ => Diagram.At(node, TextOf((Outage)move.Detail), kind: ChoiceKind.OtherFault),
         };
     }

@@ -42,6 +42,7 @@ internal sealed partial record TimedCluster
             Set(i, broker with
             {
                 FetchAge = waits ? broker.FetchAge + 1 : 0,
+                Unreached = StillUnreached(i),
                 DueTimeouts = _isEvenTick ? [.. controller.Awaited.Select(send => send.To)] : BrokerSet.Empty,
                 DueAlarms = replica.Timers.RemoveAll(alarm => alarm == ReplicaAlarm.LagCheck && !_isEvenTick),
                 IsWorkDue = Setup.IsBusy && controller.State.IsController,
@@ -49,6 +50,10 @@ internal sealed partial record TimedCluster
         }
         UseAllLinks();
     }
+
+    /// <summary>A broker keeps trying the former leaders that it has reported (CTRL-REACH-6).</summary>
+    private BrokerSet StillUnreached(int i) => BrokerSet.Of(_brokers[i].Unreached
+        .Where(id => !IsRunning(i) || id == ReplicaOf(i).Partition?.Leader || LinkOf(i, id.Value - 1) != Link.Open));
 
     private static Follower Aged(Follower follower) => follower with
     {
@@ -94,15 +99,29 @@ internal sealed partial record TimedCluster
         if (outage is Outage.Kill or Outage.Refusal) UseAllLinks();
     }
 
+    private void Cut(BrokerGraph graph)
+    {
+        (_outage, _graph, _faults) = (Outage.Cuts, graph, _faults - 1);
+        (_majority, _ticksLeft) = (graph.MajorityWithOneOf(Stored!.Isr.Union(Stored.Elr)), Deadline);
+        foreach (var i in Enumerable.Range(0, Size).Where(ReachesEnsemble)) DeliverMissed(i);
+        if (graph.Refuses) UseAllLinks();
+    }
+
     private void EndOutage()
     {
-        var (i, missed) = (_victim, _brokers[_victim].Missed);
+        var i = _victim;
         (_outage, _victim, _mayEvict) = (Outage.None, Nobody, false);
         _ticksLeft = Deadline;
+        DeliverMissed(i);
+    }
+
+    private void DeliverMissed(int i)
+    {
+        var missed = _brokers[i].Missed;
         Set(i, _brokers[i] with { Missed = [] });
         if (HasSession(i)) foreach (var changed in missed) Notify(i, changed);
     }
 
     private Part<ReplicaNode> Recovered(int i, ReplicaDisk disk, bool cleanly) =>
-        _cores.ReplicaNodes.Of(new(_cores.Replicas[i].Recover(disk.Read(), new(MinInSync), cleanly), disk));
+        _cores.ReplicaNodes.Of(new(_cores.Replicas[i].Recover(disk.Read(), new(Setup.MinInSync), cleanly), disk));
 }

@@ -9,14 +9,14 @@ using static Reference.Worlds.Clusters.TimedClusterSetup;
 namespace Reference.Worlds.Clusters;
 
 /// <summary>Three brokers with real replicas, controllers, registrars and clocks, and a client that writes with
-/// <c>acks=all</c> in every tick. One broker fails, and may return. Each time, the cluster must recover by a deadline,
-/// and then stay as it is.</summary>
+/// <c>acks=all</c> in every tick. One broker fails, and may return, or links are cut. Each time, the cluster must
+/// recover by a deadline, and then stay as it is.</summary>
 /// <remarks>Messages take less than a tick, and arrive in any order: the clock ticks only when nothing else is due.
 /// Timers count down and timestamps are ages, so states repeat without a limit on epochs. Each move changes a shallow
 /// copy of the world.</remarks>
 internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFromServers, IEndsQuietly
 {
-    // The kinds of events. In a move, Other names a broker, and Detail a timer or an outage.
+    // The kinds of events. In a move, Other names a broker or a graph, and Detail a timer or an outage.
     internal const int Tick = 0;
 
     private const int Writes = 1, ServeController = 2, ServeReplica = 3, Order = 4, Fetch = 5, Probe = 6,
@@ -40,6 +40,10 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
 
     private Outage _outage;
     private int _victim = Nobody, _faults;
+    private BrokerGraph _graph;
+
+    /// <summary>While links are cut, the brokers that oblige the partition to serve.</summary>
+    private BrokerSet _majority = BrokerSet.Empty;
 
     /// <summary>Leaders check their followers' lag in every other tick, and the controller's requests time out.
     /// </summary>
@@ -103,10 +107,14 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
     }
 
     IEnumerable<string> IDiffersFromServers.Differences =>
-        [Unchecked.LeaderRebalance, Unchecked.TornReads, .. Unchecked.If(_cores.Reduced, Unchecked.SomeOrders)];
+    [
+        .. Unchecked.If(!Setup.Rebalances, Unchecked.LeaderRebalance), Unchecked.TornReads,
+        .. Unchecked.If(_cores.Reduced, Unchecked.SomeOrders),
+    ];
 
     public void Moves(List<Move> moves)
     {
+        if (!MustServe && _ticksLeft == Overdue) return;    // controllers may take turns for ever
         var first = moves.Count;
         AddDueMoves(moves);
         var isQuiet = moves.Count == first;
@@ -121,6 +129,19 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         }
         var isAtRest = isQuiet && !WantsToWrite;
         if (Setup.IsBusy && isAtRest && !HasNewTopic) moves.Add(new(Create, 0));
+        if (Setup.Outages is [Outage.Cuts]) AddCuts(isAtRest, moves);
+        else AddOutages(isAtRest, moves);
+    }
+
+    /// <summary>A later graph replaces the last one at its deadline.</summary>
+    private void AddCuts(bool isAtRest, List<Move> moves)
+    {
+        if (_faults > 0 && _ticksLeft <= 0 && (isAtRest || (_faults == Setup.Faults && !Setup.OnlyLosesLeader)))
+            moves.AddRange(Setup.Graphs.Select(graph => new Move(Fail, 0, graph.Bits, (int)Outage.Cuts)));
+    }
+
+    private void AddOutages(bool isAtRest, List<Move> moves)
+    {
         var mayEnd = Setup.EndsAtAnyMoment || (isAtRest && !Setup.OnlyLosesLeader);
         if (_outage != Outage.None && mayEnd) moves.Add(new(Mend, _victim));
         var mayBegin = _faults == Setup.Faults ? isAtRest || !Setup.OnlyLosesLeader
@@ -153,6 +174,8 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         foreach (var number in (ReadOnlySpan<int>)[(int)_outage, _victim, _faults, _ticksLeft, _records, _awaited])
             f.Add(number);
         foreach (var flag in (ReadOnlySpan<bool>)[_isEvenTick, _hasSent, _isServed, _mayEvict]) f.Add(flag);
+        f.Add(_graph.Bits);
+        f.Add(_majority);
         return f.Value;
     }
 
@@ -217,7 +240,8 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
 
     private bool AnswersClients(int i) => IsRunning(i) && (i, _outage) != (_victim, Outage.Silence);
 
-    private bool ReachesEnsemble(int i) => IsRunning(i) && (i, _outage) != (_victim, Outage.CutOff);
+    private bool ReachesEnsemble(int i) =>
+        IsRunning(i) && (i, _outage) != (_victim, Outage.CutOff) && _graph.ReachesEnsemble(i);
 
     private bool HasSession(int i) =>
         ReachesEnsemble(i) && _brokers[i].IsConnected && Store.Sessions.Contains(_brokers[i].Client.Session);
@@ -230,6 +254,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         (Outage.PowerLoss or Outage.Freeze or Outage.Silence, _, To: true) => Link.Dead,
         (Outage.CutOff or Outage.Isolation or Outage.Hiding, From: false, To: true) => Link.Dead,
         (Outage.CutOff or Outage.Isolation, From: true, To: false) => Link.Dead,
+        _ when !_graph.Connects(from, to) => _graph.Refuses ? Link.Refused : Link.Dead,
         _ => Link.Open,
     };
 
@@ -255,6 +280,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
             case Reconnect: Connect(i); break;
             case Create: CreateNewTopic(); break;
             case Mend: EndOutage(); break;
+            case Fail when move.Detail == (int)Outage.Cuts: Cut(new(move.Other)); break;
             case Fail: BeginOutage(i, (Outage)move.Detail); break;
         }
     }

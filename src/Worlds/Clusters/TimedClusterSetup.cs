@@ -8,7 +8,7 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>A fault of one broker, which may last for ever.</summary>
+/// <summary>A fault of one broker or of the network, which may last for ever.</summary>
 internal enum Outage
 {
     None,
@@ -35,12 +35,15 @@ internal enum Outage
 
     /// <summary>It stays registered and accepts connections, but answers nobody, not even a client.</summary>
     Silence,
+
+    /// <summary>The links of a <see cref="BrokerGraph"/> are cut. Clients reach all brokers.</summary>
+    Cuts,
 }
 
 /// <summary>The faults and settings of a <see cref="TimedCluster"/>, whose tick is one round of probes.</summary>
 internal sealed record TimedClusterSetup(params ImmutableArray<Outage> Outages)
 {
-    public const int Size = 3, MinInSync = 2, TickMs = 2500;
+    public const int Size = 3, TickMs = 2500;
 
     /// <summary><c>replica.lag.time.max.ms</c>, and the time after which a follower gives up on a fetch.</summary>
     public const int LagTicks = Controller.PatientRounds + 1, FetchTicks = LagTicks + 1;
@@ -50,10 +53,19 @@ internal sealed record TimedClusterSetup(params ImmutableArray<Outage> Outages)
     /// </summary>
     public int Faults { get; init; } = 1;
 
+    public int MinInSync { get; init; } = 2;
+
+    /// <summary>The graphs that <see cref="Outage.Cuts"/> can leave.</summary>
+    public ImmutableArray<BrokerGraph> Graphs { get; init; } = BrokerGraph.WithCuts;
+
+    /// <summary>Whether the controller tries to give broker 1 its partition back in every other tick.</summary>
+    public bool Rebalances { get; init; }
+
     /// <summary>Whether a fault can end while messages are in flight.</summary>
     public bool EndsAtAnyMoment { get; init; }
 
-    /// <summary>Whether only the leader fails, between two ticks and for good. This keeps a world small.</summary>
+    /// <summary>Whether only the leader or the network fails, between two ticks and for good. This keeps a world
+    /// small.</summary>
     public bool OnlyLosesLeader { get; init; }
 
     /// <summary>The brokers on which the controller may start. Broker 1 leads the partition.</summary>
@@ -75,8 +87,9 @@ internal sealed class TimedCores(TimedClusterSetup setup, Rules rules, Immutable
     private readonly ImmutableArray<Controller> _controllers = Each(id => rules.New<Controller>(
         new ControllerSettings(id)
         {
-            MinInsyncReplicas = TimedClusterSetup.MinInSync,
-            AutoLeaderRebalance = false,
+            MinInsyncReplicas = setup.MinInSync,
+            AutoLeaderRebalance = setup.Rebalances,
+            LeaderImbalanceCheckMs = 2 * TimedClusterSetup.TickMs,
             Bulk = setup.IsBusy ? 1 : ControllerSettings.DefaultBulk,
         }));
 

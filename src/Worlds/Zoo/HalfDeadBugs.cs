@@ -95,6 +95,15 @@ internal class IdleLeaderStays(ControllerSettings settings) : Controller(setting
 }
 
 /// <summary>
+/// Bug E35: rebalancing returns a partition to any preferred replica in its ISR. One that nobody reaches can still
+/// fetch, so it gets the partition and stops it again and again.
+/// </summary>
+internal class RebalancesToUnreached(ControllerSettings settings) : Controller(settings), IModelExempt
+{
+    protected override bool IsPreferredReached(ControllerState s, PartitionView view) => true;
+}
+
+/// <summary>
 /// Bug E27: a controller with very many partitions puts off its other work while any broker has a backlog of requests.
 /// A silent broker keeps its backlog, so no new partition gets a leader.
 /// </summary>

@@ -18,7 +18,7 @@ internal static class ModelledBugs
     /// promises, or a kind of progress about which nothing is proved.</summary>
     private static bool KeepsRecords(ZooBug bug) =>
         bug.Id is "E1" or "E4" or "E19" or "E20" or "E21" or "E22" or "E24" or "E27" or "E32" or "E33" or "E34"
-            or ['F', ..];
+            or "E35" or ['F', ..];
 
     private static readonly Type[] OfZab = [typeof(Peer), typeof(Recovery)], OfPartitions =
         [typeof(Replica), typeof(Controller), typeof(Oracle), typeof(Registrar), typeof(ControllerFence)];

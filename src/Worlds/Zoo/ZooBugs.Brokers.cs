@@ -139,6 +139,8 @@ public static partial class ZooBugs
             [typeof(NoProbeRounds)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-1"),
         new("E34", "CTRL-REACH-5", "A controller that nobody reaches keeps the partitions whose ISR is full.",
             [typeof(IdleLeaderStays)], TimedClusterWorlds.LostLeader, ByExplorer, "CTRL-TIME-1"),
+        new("E35", "CTRL-REACH-6", "Rebalancing returns a partition to a broker that its followers don't reach.",
+            [typeof(RebalancesToUnreached)], TimedClusterWorlds.Rebalancing, ByExplorer, "CTRL-TIME-1"),
     ];
 
     private static ZooBug[] Groups() =>

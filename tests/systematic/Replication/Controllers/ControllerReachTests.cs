@@ -172,6 +172,68 @@ public class ControllerReachTests
         Assert.Equal((One, 1), (_cluster.Active.Id, _cluster.Active.State.Epoch));
     }
 
+    [Fact, Trait("Rule", "CTRL-REACH-6")]
+    public void Rebalancing_waits_until_no_follower_reports_the_preferred_replica()
+    {
+        _cluster.Move(2, 3, 1);
+        (_complainers, _unreached) = ([Three], Two);
+        Rounds(1, One, Two, Three);
+        Assert.Equal(Three, LeaderAfterRebalancing());
+
+        _complainers = [];
+        Answer(Three);
+        Assert.Equal(Two, LeaderAfterRebalancing());
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-6")]
+    public void Rebalancing_waits_until_the_preferred_replica_answers_probes_even_without_a_witness()
+    {
+        _cluster = WithTopic(minInSync: 1, [1, 2], brokers: 2);
+        _cluster.Move(2, 1);
+        Rounds(1, One);
+        Assert.Equal(One, LeaderAfterRebalancing());
+
+        Answer(Two);
+        Assert.Equal(Two, LeaderAfterRebalancing());
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-6")]
+    public void ElectLeaders_refuses_a_silent_preferred_replica()
+    {
+        _cluster = WithTopic(minInSync: 2, [3, 2]);
+        _cluster.Move(2, 3);
+        Rounds(3, Three);
+        Assert.Equal(ErrorCode.PreferredLeaderNotAvailable, _cluster.Elect(unclean: false));
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-4")]
+    public void A_reassignment_that_removes_the_leader_drops_a_silent_follower_from_the_ISR()
+    {
+        _cluster = WithTopic(minInSync: 1);
+        Rounds(3, Three);
+        _cluster.Move(1, 2);
+        Assert.Equal("leader 1 isr [1]", $"leader {State.Leader} isr {State.Isr}");
+    }
+
+    [Theory, Trait("Rule", "CTRL-REACH-7")]
+    [InlineData(2, new[] { 2, 3 }, "[2,3]"), InlineData(3, new[] { 2, 3 }, "[1,2,3]")]
+    [InlineData(2, new[] { 2 }, "[1,2,3]"), InlineData(2, new[] { 3 }, "[1,2,3]")]
+    public void ElectLeaders_drops_a_follower_that_reaches_neither_leader_if_the_ISR_stays_large_enough(
+        int minInSync, int[] unreached, string isr)
+    {
+        _cluster = WithTopic(minInSync);
+        _cluster.Move(2, 3, 1);
+        Give(One, new ProbeAnswered(One, EpochOf(One), BrokerSet.Of(Operator.Ids(unreached))));
+        _cluster.Elect(unclean: false);
+        Assert.Equal((Two, isr), (State.Leader, $"{State.Isr}"));
+    }
+
+    private BrokerId LeaderAfterRebalancing()
+    {
+        Give(One, new AlarmFired(new RebalanceLeaders()));
+        return State.Leader;
+    }
+
     private void LoseFollowers(BrokerId[] complaining)
     {
         _complainers = complaining;

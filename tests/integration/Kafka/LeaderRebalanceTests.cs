@@ -1,0 +1,26 @@
+using Reference.Testing;
+
+namespace Reference.Integration.Kafka;
+
+public sealed class LeaderRebalanceTests
+{
+    [Fact, Trait("Rule", "CTRL-REACH-6"), Trait("Tier", "Full")]
+    public async Task A_killed_leader_gets_its_partition_back_although_its_followers_have_reported_it()
+    {
+        var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings = { ["leader.imbalance.check.interval.seconds"] = "1" },
+            Log = line => _ = line.Contains("fall behind", StringComparison.Ordinal) && reported.TrySetResult(),
+        });
+        await cluster.CreateTopicAsync("t", replicationFactor: 3);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+
+        var preferred = await cluster.KillLeaderAsync("t");
+        await reported.Task.WaitAsync(deadline.Token);
+        while (await cluster.LeaderAsync("t") == preferred) await Task.Delay(100, deadline.Token);
+        await preferred.RestartAsync();
+
+        while (await cluster.LeaderAsync("t") != preferred) await Task.Delay(100, deadline.Token);
+    }
+}
