@@ -45,8 +45,8 @@ internal static class TimedClusterWorlds
         Long("failover-reach-2", "twice, one is isolated and may return, the leader is the first controller",
             new(Isolation) { Faults = 2, Controllers = [1] }),
         Rebalancing.ToExplored(),
-        Long("failover-links", AnyCuts, Graphs),
-        Long("failover-links-1", AnyCuts, Graphs with { MinInSync = 1 }),
+        Long("failover-reach-links", AnyCuts, Graphs),
+        Long("failover-reach-links-1", AnyCuts, Graphs with { MinInSync = 1 }),
     ];
 
     internal static WorldEntry Of(string name, string faults, TimedClusterSetup setup)
