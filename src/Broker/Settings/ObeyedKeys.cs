@@ -98,7 +98,8 @@ internal static class ObeyedKeys
             (s, n) => s with { SocketRequestMaxBytes = (int)n }, "The size of the largest request."),
         Number("queued.max.bytes", Long(16 * 1024 * 1024), s => s.QueuedMaxBytes,
             (s, n) => s with { QueuedMaxBytes = n },
-            "The memory for all requests and responses together. Not a key of Kafka."),
+            "The memory for all requests and responses together. The default is capped at a quarter of the memory. "
+            + "Not a key of Kafka."),
         Number("fetch.max.bytes", Int(1024), s => s.FetchMaxBytes, (s, n) => s with { FetchMaxBytes = (int)n },
             "The size of the largest response to a consumer."),
         Number("max.request.partition.size.limit", Int(1), s => s.MaxPartitionsPerPage,

@@ -40,7 +40,7 @@ internal static class ZooKeeperKeys
         Obeyed("nio.sessionlessCnxnTimeout", "10000", "The milliseconds that a new client has to ask for a session."),
         Obeyed("jute.maxbuffer", "1048575", "The largest request, in bytes."),
         Obeyed("queuedMaxBytes", $"{ClientMemory.DefaultLimit}", "The memory for the requests and responses of all "
-            + "clients, in bytes. ZooKeeper has no such key."),
+            + "clients, in bytes. The default is capped at a quarter of the memory. ZooKeeper has no such key."),
         Obeyed("4lw.commands.whitelist", null, "The four-letter commands besides `srvr`, or `*` for all.")
             with { MayBeEmpty = true },
         Obeyed("DigestAuthenticationProvider.superDigest", null, "The `user:hash` that has every permission."),
