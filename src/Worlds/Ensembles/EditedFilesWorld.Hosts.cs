@@ -75,8 +75,10 @@ internal sealed partial record EditedFilesWorld
             var before = Running.ToList();
             foreach (var server in before.Where(s => IsAwaited(alarm, s.Zab!)))
                 Take(server.Id, new AlarmFired(alarm));
-            return before.Exists(old =>
-                Kernel.Fingerprint.Of(old.Zab!) != Kernel.Fingerprint.Of(_servers[old.Id].Zab!));
+            return before.Exists(old => HashOf(old) != HashOf(_servers[old.Id]));
+
+            // A voter counts each resent vote, until its candidate's own arrives.
+            static ulong HashOf(Server server) => Kernel.Fingerprint.Of(server.Zab! with { UnansweredVotes = 0 });
         }
 
         private static bool IsAwaited(Alarm alarm, NodeState s) =>

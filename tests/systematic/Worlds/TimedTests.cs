@@ -32,14 +32,16 @@ public class TimedTests
     }
 
     [Theory, Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
-    [InlineData(2, 0, 0, 2, 1, 224_265)]
+    [InlineData(2, 0, 0, 2, 1, 249_788)]
     [Trait("Tier", "Nightly")]
     public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(
         int servers, int messageTicks, int diskTicks, int syncLimit, int pauses, long states)
     {
-        var explored = Explorer.Run(new WorldModel<TimedZab>(() => LivenessWorlds.Timed3(
-            servers: servers, crashes: 0, breaks: 0, proposals: 0,
-            setup: new(InitLimit: 4, syncLimit, messageTicks, diskTicks, pauses, LongestPause: 12))));
+        // With only two resent votes in syncLimit, the clocks' skew could make a candidate seem silent for ever.
+        var setup = new TimedSetup(InitLimit: 4, syncLimit, messageTicks, diskTicks, pauses, LongestPause: 12)
+            .With(Alarm.ElectionResend, ticks: 1);
+        var explored = Explorer.Run(new WorldModel<TimedZab>(() =>
+            LivenessWorlds.Timed3(rules: null, servers, crashes: 0, breaks: 0, proposals: 0, setup)), new(2 * states));
         Assert.True(explored.Fixpoint, explored.ToString());
         Assert.Equal(states, explored.States);
     }
