@@ -140,6 +140,7 @@ public sealed class EnsembleTests
             await client.MultiAsync(
                 new CreateOperation("/m", Blob.Of([1])), new SetDataOperation("/seq", Blob.Of([2])));
             await client.GetChildrenAsync("/seq");
+            await cluster.WaitUntilConvergedAsync();
         }
 
         foreach (var file in Directory.GetFiles(traces.Path))
