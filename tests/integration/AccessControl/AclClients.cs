@@ -12,7 +12,7 @@ public sealed class AclClients : GuardedBroker
 {
     private string Bootstrap => $"127.0.0.1:{UsersPort}";
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Confluent_Kafka_manages_ACLs_and_runs_a_transaction_with_just_its_rights()
     {
         await BeginGuarded();

@@ -270,7 +270,7 @@ public sealed class PartialRights : GuardedBroker
         Assert.Equal((FetchSessionIdNotFound, None), (continued.Error, own.Error));
     }
 
-    [Theory, InlineData("127.0.0.1", None), InlineData("127.0.0.2", TopicAuthorizationFailed)]
+    [Theory, InlineData("127.0.0.1", None), InlineData("127.0.0.2", TopicAuthorizationFailed), Trait("Tier", "Full")]
     public async Task An_ACL_with_an_address_applies_only_to_clients_from_it(string host, ErrorCode error)
     {
         var acl = Allow("alice", To.Describe, On.Topic, Topic);

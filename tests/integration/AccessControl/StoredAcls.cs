@@ -57,6 +57,7 @@ public sealed class StoredAcls : GuardedBroker
 
     [Theory, Trait("Rule", "SEC-ACL-4"), Trait("Setting", "allow.everyone.if.no.acl.found")]
     [InlineData(false), InlineData(true)]
+    [Trait("Tier", "Full")]
     public async Task An_unreadable_ACL_znode_denies_access_to_its_topic_until_it_is_repaired(bool isDeleted)
     {
         await BeginGuarded("allow.everyone.if.no.acl.found=true");
@@ -143,7 +144,7 @@ public sealed class StoredAcls : GuardedBroker
         Assert.Equal([Topic], await Names(Broker, new()));
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-16"), Trait("Rule", "SEC-ACL-10")]
+    [Fact, Trait("Rule", "SEC-ACL-16"), Trait("Rule", "SEC-ACL-10"), Trait("Tier", "Full")]
     public async Task Concurrent_ACL_writes_of_two_brokers_lose_nothing_and_a_new_broker_loads_them_all()
     {
         await BeginGuarded();
@@ -195,7 +196,7 @@ public sealed class StoredAcls : GuardedBroker
         await Until(async () => await Metric(away, "kafka_acls") == 1);
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-10")]
+    [Fact, Trait("Rule", "SEC-ACL-10"), Trait("Tier", "Full")]
     public async Task A_broker_that_may_not_read_the_ACLs_doesnt_start()
     {
         await BeginGuarded();
@@ -231,7 +232,7 @@ public sealed class StoredAcls : GuardedBroker
             (await client.Send(Apis.Produce, ProduceTo("shared"))).Topics[0].Partitions[0].Error == ErrorCode.None);
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-7")]
+    [Fact, Trait("Rule", "SEC-ACL-7"), Trait("Tier", "Full")]
     public async Task A_follower_that_loses_ClusterAction_stops_copying_and_catches_up_when_it_gets_it_back()
     {
         await BeginGuarded();

@@ -134,7 +134,7 @@ public sealed class ManyPartitions : ConfiguredCluster
         Assert.Equal(30, Directory.GetDirectories(Folder.At("1")).Length);
     }
 
-    [Fact, Trait("Rule", "CTRL-ISR-1"), Trait("Rule", "LOG-JOURNAL-1")]
+    [Fact, Trait("Rule", "CTRL-ISR-1"), Trait("Rule", "LOG-JOURNAL-1"), Trait("Tier", "Full")]
     public async Task Joining_two_thousand_isrs_needs_few_notifications_and_no_folders_for_empty_logs()
     {
         Limits = new() { LogsWithoutJournal = 0 };

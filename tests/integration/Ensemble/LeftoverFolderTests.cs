@@ -11,6 +11,7 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     private static readonly int[] All = [1, 2, 3];
 
     [Theory, Trait("Rule", "ZAB-ID-4"), InlineData(true, true), InlineData(true, false), InlineData(false, true)]
+    [Trait("Tier", "Full")]
     public async Task A_growing_ensemble_rejects_and_reports_a_dataDir_of_an_earlier_ensemble(bool hadGrown, bool hasId)
     {
         await Found(hadGrown ? [1] : All);

@@ -27,7 +27,7 @@ public sealed class LostDiskTests
         await AssertVotesAgainAsync(cluster, emptied, again);
     }
 
-    [Fact, Trait("Rule", "ZAB-VOTE-3")]
+    [Fact, Trait("Rule", "ZAB-VOTE-3"), Trait("Tier", "Full")]
     public async Task Clients_can_write_while_each_server_in_turn_loses_its_data()
     {
         await using var cluster = new Cluster();
@@ -48,7 +48,7 @@ public sealed class LostDiskTests
         Assert.True((await client.GetDataAsync("/n")).Stat.Version >= 3 * Writes);
     }
 
-    [Fact, Trait("Rule", "ZAB-VOTE-2")]
+    [Fact, Trait("Rule", "ZAB-VOTE-2"), Trait("Tier", "Full")]
     public async Task Two_servers_without_data_wait_until_the_operator_copies_the_data_of_the_third()
     {
         await using var cluster = new Cluster();

@@ -47,7 +47,7 @@ public sealed class ServerRoleTests : IAsyncLifetime
     }
 
     [Needs(Tools.Kazoo, "kazoo"), InlineData(2), Trait("Rule", "COORD-RO-1"), Trait("Rule", "ZAB-DISK-10")]
-    [Trait("Setting", "readonlymode.enabled")]
+    [Trait("Setting", "readonlymode.enabled"), Trait("Tier", "Full")]
     public async Task A_server_without_a_quorum_serves_reads_even_after_a_restart(int survivor)
     {
         const string ReadOnly = "readonlymode.enabled=true";

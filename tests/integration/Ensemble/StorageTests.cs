@@ -135,7 +135,7 @@ public sealed class StorageTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Recovery_reports_a_flipped_bit_in_the_log_with_file_and_offset()
     {
         using var folder = new TemporaryFolder();

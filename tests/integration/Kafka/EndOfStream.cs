@@ -51,7 +51,7 @@ public sealed class EndOfStream : ConfiguredCluster
         Assert.Empty(await FirstNumbersUntilTheEnd(client.GetStream()));
     }
 
-    [Fact, Trait("Rule", "LIMIT-CONNECT-3")]
+    [Fact, Trait("Rule", "LIMIT-CONNECT-3"), Trait("Tier", "Full")]
     public async Task A_long_fetch_does_not_keep_a_half_closed_connection_open_beyond_the_idle_timeout()
     {
         await Create(await Start(1, "connections.max.idle.ms=3000"), "t", [1]);

@@ -49,7 +49,7 @@ public sealed class OwnGroupReader : IDisposable, IRequestHandler
         Assert.Contains($"this member lost {new TopicPartition(Topic, 0)}", messages);
     }
 
-    [Theory, InlineData(ApiKey.JoinGroup), InlineData(ApiKey.SyncGroup)]
+    [Theory, InlineData(ApiKey.JoinGroup), InlineData(ApiKey.SyncGroup), Trait("Tier", "Full")]
     public async Task A_member_joins_again_if_its_coordinator_never_responds(ApiKey key)
     {
         _ignoredOnce = key == ApiKey.JoinGroup ? Apis.JoinGroup : Apis.SyncGroup;

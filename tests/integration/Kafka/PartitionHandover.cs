@@ -20,6 +20,7 @@ public sealed class PartitionHandover
 
     [Theory, Trait("Rule", "GROUP-MEMBER-7"), Trait("Rule", "GROUP-MEMBER-11")]
     [InlineData(Assignor.Range, false), InlineData(Assignor.CooperativeSticky, false), InlineData(Assignor.Range, true)]
+    [Trait("Tier", "Full")]
     public async Task The_new_owner_of_a_partition_continues_where_the_old_owner_stopped(string assignor, bool byEpochs)
     {
         await using var ensemble = TestEnsemble.Start();

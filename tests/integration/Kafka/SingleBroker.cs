@@ -72,7 +72,7 @@ public sealed class SingleBroker : IAsyncLifetime
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await admin.MetadataAsync(["made"])).Topics[0].Error);
     }
 
-    [Fact, Trait("Rule", "CTRL-TOPIC-7")]
+    [Fact, Trait("Rule", "CTRL-TOPIC-7"), Trait("Tier", "Full")]
     public async Task A_topic_with_2000_partitions_is_created_and_deleted()
     {
         // The names of the topic's znodes take 1.2 MB. ZooKeeper disconnects a client that sends more than 1 MiB at
@@ -120,7 +120,7 @@ public sealed class SingleBroker : IAsyncLifetime
         Assert.Equal(lines, consumed.StandardOutput);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_broker_that_cannot_start_tells_the_operator_why()
     {
         var zooKeeper = _zooKeeper!.Connect;
@@ -149,7 +149,7 @@ public sealed class SingleBroker : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_restarted_broker_has_all_acknowledged_records()
     {
         var folder = Directory.CreateTempSubdirectory("broker-").FullName;

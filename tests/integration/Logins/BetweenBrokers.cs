@@ -15,6 +15,7 @@ public sealed class BetweenBrokers(SaslCluster cluster)
     [Trait("Setting", "listener.name.*.sasl.oauthbearer.token.endpoint.url")]
     [InlineData("PLAIN", "TLS", ""), InlineData("SCRAM-SHA-256", "SASL", ""), InlineData("SCRAM-SHA-512", "BRIEF", "")]
     [InlineData("OAUTHBEARER", "SASL", ""), InlineData("OAUTHBEARER", "TLS", "listener.name.tls.oauthbearer.")]
+    [Trait("Tier", "Full")]
     public async Task A_record_is_replicated_over_a_listener_with_SASL(string mechanism, string listener, string prefix)
     {
         await using var ensemble = TestEnsemble.Start();

@@ -28,7 +28,7 @@ public sealed class AdminPortTests : IMonitored, IAsyncLifetime
         Assert.Equal((200, "ok\n"), await Get("/health"));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_server_whose_event_loop_hangs_is_not_healthy()
     {
         _ping = new TaskCompletionSource().Task;

@@ -11,7 +11,7 @@ namespace Reference.Integration.Operating;
 
 public sealed class Deployment
 {
-    [InstalledTheory(Installed.KubernetesSchemas), InlineData("ensemble"), InlineData("broker")]
+    [InstalledTheory(Installed.KubernetesSchemas), InlineData("ensemble"), InlineData("broker"), Trait("Tier", "Full")]
     public async Task The_manifests_match_the_schemas_of_Kubernetes(string server)
     {
         var script = Installed.InRepository($"{Installed.KubernetesSchemas}/validate.mjs");

@@ -132,7 +132,7 @@ public sealed class LocalClusterFiles : IDisposable
     public Task An_override_cannot_give_all_brokers_one_id() =>
         Commanded.TryRun("cluster --override broker.id=1").Fails(2, "differs from server to server");
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void One_process_finds_ports_for_hundreds_of_clusters() => Assert.Distinct(Enumerable.Range(0, 120)
         .SelectMany(n => LocalCluster.OnFreePorts(_folder.At($"{n}")).Processes)
         .SelectMany(process => (int[])[process.Port, process.AdminPort]));

@@ -14,6 +14,7 @@ public sealed class Misspellings
     [InlineData("explore orcale-2", "oracle-2")]
     [InlineData("simulate --bug erly-ack", "early-ack")]
     [InlineData("cluster --override num.partitons=2", "num.partitions")]
+    [Trait("Tier", "Full")]
     public async Task A_misspelt_word_gets_the_nearest_name(string command, string name) =>
         Assert.InRange((await Commanded.TryRun(command).Fails(2, $"Did you mean {name}?")).Length, 1, 240);
 }

@@ -95,6 +95,7 @@ public class BadBatches
     [InlineData(Compression.Gzip)]
     [InlineData(Compression.Lz4)]
     [InlineData(Compression.Zstd)]
+    [Trait("Tier", "Full")]
     public async Task A_small_batch_that_expands_to_more_than_64_MiB_is_refused(Compression codec)
     {
         var (all, leader) = await StartLeader();

@@ -29,6 +29,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     [InlineData(Leader, "write", ".log"), InlineData(Follower, "write", ".log"), InlineData(Leader, "read", ".log")]
     [InlineData(Leader, "write", "log-ledger"), InlineData(Follower, "write", "log-ledger")]
     [InlineData(Leader, "open", ".log"), InlineData(Follower, "flush", ".index"), InlineData(Leader, "flush", ".log")]
+    [Trait("Tier", "Full")]
     public async Task A_stalled_log_directory_blocks_only_its_own_partitions(int broker, string verb, string file)
     {
         Hang(broker, verb, file);
@@ -135,7 +136,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
         Assert.Equal(ErrorCode.KafkaStorageError, response.Topics[0].Partitions[1].Error);
     }
 
-    [Fact, Trait("Rule", "LIMIT-DISK-5")]
+    [Fact, Trait("Rule", "LIMIT-DISK-5"), Trait("Tier", "Full")]
     public async Task A_log_directory_whose_reads_are_all_slow_still_serves_its_followers()
     {
         _beforeUse = (broker, verb, _) => Thread.Sleep((broker, verb) is (Leader, "read") ? 300 : 0);

@@ -112,6 +112,7 @@ public sealed class TopicDeadlines : IAsyncLifetime
     [Theory, Trait("Rule", "LOG-COMPACT-7"), Trait("Setting", "max.compaction.lag.ms")]
     [InlineData(0)]
     [InlineData(3_600_000)]
+    [Trait("Tier", "Full")]
     public async Task An_overwritten_value_disappears_whatever_the_dirty_ratio(long aheadMs)
     {
         await StartAsync("cleanup.policy=compact", "min.cleanable.dirty.ratio=0.99", "max.compaction.lag.ms=100");

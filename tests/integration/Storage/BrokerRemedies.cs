@@ -142,7 +142,7 @@ public sealed class BrokerRemedies : ConfiguredCluster
         await Create(await Start(1, empty, $"log.dirs={Folder.At("new")}"), "t", [1]);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Settings_that_are_written_in_the_form_of_the_message_apply()
     {
         await FillAndStop();

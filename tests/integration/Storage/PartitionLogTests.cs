@@ -143,7 +143,7 @@ public class PartitionLogTests : LogOnDisk
                 .Select(name => long.Parse(name[..20], null)));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void After_random_operations_a_log_contains_the_same_batches_as_the_model()
     {
         var operation = Gen.Select(Gen.Int[0, 9], Gen.Int[1, 4], Gen.Double[0, 1]);

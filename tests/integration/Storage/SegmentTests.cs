@@ -41,7 +41,7 @@ public sealed class SegmentTests : LogOnDisk
     }
 
     [Clients.InstalledTheory(Clients.Installed.Linux)]
-    [Trait("Rule", "LOG-ROLL-3"), InlineData(1000, 2), InlineData(19, 1)]
+    [Trait("Rule", "LOG-ROLL-3"), InlineData(1000, 2), InlineData(19, 1), Trait("Tier", "Full")]
     public void A_large_segment_reserves_space_until_it_is_closed(int segmentMegabytes, int spareMegabytes)
     {
         using var log = Open(new() { SegmentBytes = segmentMegabytes * Megabyte });

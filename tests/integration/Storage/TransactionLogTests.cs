@@ -146,7 +146,7 @@ public class TransactionLogTests : LogOnDisk
         Assert.Equal(long.MaxValue, again.Transactions.FirstUnstable(13));
     }
 
-    [Fact, Trait("Rule", "LOG-TXN-1")]
+    [Fact, Trait("Rule", "LOG-TXN-1"), Trait("Tier", "Full")]
     public void A_logs_producer_and_transaction_state_equals_a_replay_of_its_batches()
     {
         var runs = 0;

@@ -20,7 +20,7 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
-    [Theory, InlineData(false, 2), InlineData(true, 1)]
+    [Theory, InlineData(false, 2), InlineData(true, 1), Trait("Tier", "Full")]
     public async Task A_lost_response_duplicates_a_record_unless_the_producer_is_idempotent(bool idempotent, int copies)
     {
         using var producer = _cluster.Producer(new() { EnableIdempotence = idempotent });
@@ -89,7 +89,7 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
         await _cluster.FailNextRequest(KafkaRequest.Heartbeat, ErrorCode.RebalanceInProgress).WaitAsync();
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Administrators_and_idempotent_producers_get_their_errors_too()
     {
         var config = new AdminClientConfig { BootstrapServers = _cluster.BootstrapServers };
@@ -157,7 +157,7 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(["assigned", "lost", "assigned"], events);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task The_clock_applies_retention_and_leaves_the_cluster_as_it_was()
     {
         await _cluster.SendAsync("old");

@@ -87,7 +87,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
         Assert.Equal(3, (await asking).Topics.Single().Partitions[0].InSyncReplicas.Length);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
+    [Theory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
     public async Task LimitVersions_applies_to_clients_but_not_to_replication(bool secure)
     {
         await using var cluster = await StartAsync(secure);

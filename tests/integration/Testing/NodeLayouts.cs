@@ -27,7 +27,7 @@ public sealed class NodeLayouts(ITestOutputHelper output)
         Assert.Equal(["before", "after"], await cluster.ReadAsync());
     }
 
-    [Theory, InlineData(ClusterLayout.CombinedNodes), InlineData(ClusterLayout.SeparateNodes)]
+    [Theory, InlineData(ClusterLayout.CombinedNodes), InlineData(ClusterLayout.SeparateNodes), Trait("Tier", "Full")]
     public async Task Secure_nodes_serve_Kafka_clients_and_have_no_ZooKeeper_address(ClusterLayout layout)
     {
         await using var cluster =

@@ -7,7 +7,7 @@ namespace Reference.Integration.Testing;
 /// <summary>Tests what a <see cref="TestCluster"/> can do to its servers.</summary>
 public sealed class ServerFaults(ITestOutputHelper output)
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Records_survive_a_killed_leader_which_comes_back_at_its_address()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Log = output.WriteLine });
@@ -74,7 +74,7 @@ public sealed class ServerFaults(ITestOutputHelper output)
         Assert.Contains("broker 1 is down after an error", refusal.Message);
     }
 
-    [Theory, InlineData(ServerState.Paused), InlineData(ServerState.CutOff)]
+    [Theory, InlineData(ServerState.Paused), InlineData(ServerState.CutOff), Trait("Tier", "Full")]
     public async Task A_silent_leader_is_replaced_and_follows_when_it_resumes(ServerState state)
     {
         await using var cluster = await TestCluster.StartAsync(new() { Log = output.WriteLine });

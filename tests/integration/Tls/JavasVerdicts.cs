@@ -36,6 +36,7 @@ public sealed class JavasVerdicts
     [InlineData("a trusted peer with only serverAuth", true, true)]
     [InlineData("a stranger with the name of a trusted peer", false, false)]
     [InlineData("a trusted peer that is renewed with its key", true, true)]
+    [Trait("Tier", "Full")]
     public async Task A_chain_is_judged_as_in_Java(string kind, bool asClient, bool asServer)
     {
         var (chain, trusted) = CaseOf(kind);

@@ -12,7 +12,7 @@ namespace Reference.Integration.Tls;
 
 public sealed class SecuredTestCluster(ITestOutputHelper output)
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_secured_test_cluster_gives_working_client_settings_and_injects_faults()
     {
         var cluster = await TestCluster.StartAsync(new() { Secure = true, Log = output.WriteLine });

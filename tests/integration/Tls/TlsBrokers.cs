@@ -161,7 +161,7 @@ public sealed class TlsBrokers : ConfiguredCluster
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Rule", "SEC-TLS-3")]
-    [Trait("Setting", "ssl.allow.dn.changes"), Trait("Setting", "ssl.allow.san.changes")]
+    [Trait("Setting", "ssl.allow.dn.changes"), Trait("Setting", "ssl.allow.san.changes"), Trait("Tier", "Full")]
     public async Task Altering_the_key_store_of_a_listener_loads_it_if_it_keeps_the_names(bool allows)
     {
         SecretFile.Write(Folder.At("broker.pem"), Ours.Issue("CN=broker", "127.0.0.1", "old").Pem);

@@ -80,6 +80,7 @@ public sealed class Trials : ConfiguredCluster
     [Theory]
     [InlineData("key", "SHA-1"), InlineData("key", "only serverAuth"), InlineData("key", "another host")]
     [InlineData("trust", "another authority")]
+    [Trait("Tier", "Full")]
     public async Task A_certificate_renewal_that_would_break_inter_broker_TLS_is_refused(string store, string fault)
     {
         var broker = await Start(1, BetweenBrokers);
@@ -167,6 +168,7 @@ public sealed class Trials : ConfiguredCluster
     [InlineData("admin", "SHA-1", false), InlineData("admin", "another authority", true)]
     [InlineData("link", "only serverAuth", false), InlineData("link", "only clientAuth", true)]
     [InlineData("link", "SHA-1", false), InlineData("link", "another subject", false)]
+    [Trait("Tier", "Full")]
     public void A_renewed_certificate_is_accepted_only_if_it_fits_every_use_of_its_key_store(
         string port, string fault, bool isTaken)
     {

@@ -9,7 +9,7 @@ namespace Reference.Integration.Transactions;
 /// <summary>Uses transactions in a <see cref="TestCluster"/> that has no settings for them.</summary>
 public sealed class InTestCluster
 {
-    [Theory, InlineData(1), InlineData(3)]
+    [Theory, InlineData(1), InlineData(3), Trait("Tier", "Full")]
     public async Task Consumers_read_only_what_is_committed_even_if_a_request_fails(int brokers)
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = brokers });

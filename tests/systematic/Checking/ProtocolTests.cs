@@ -14,7 +14,7 @@ public class ProtocolTests
         Assert.Equal((true, 97_741), (explored.Fixpoint, explored.States));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_bug_in_Paxos_is_drawn_with_its_messages()
     {
         var drawing = new StringWriter();

@@ -92,6 +92,7 @@ public class ReductionTests
     [InlineData(2, 1, 2, 1, 1, 1, 0)]
     [InlineData(2, 2, 1, 1, 1, 1, 1)]
     [InlineData(2, 1, 2, 1, 0, 0, 1)]
+    [Trait("Tier", "Full")]
     public void Explorations_with_and_without_reductions_find_the_same_logs(
         int brokers, int minInSync, int epochs, int records, int shrinks, int expands, int crashes)
     {

@@ -13,7 +13,7 @@ public sealed class ReplayCommandTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_saved_run_that_no_longer_breaks_anything_has_its_own_exit_code_and_names_the_step()
     {
         Assert.Equal(ExitCodes.Success, Run("zoo D1 --folder .").ExitCode);
@@ -62,10 +62,11 @@ public sealed class ReplayCommandTests : IDisposable
     [InlineData("explore"), InlineData("zoo"), InlineData("walk"), InlineData("replay"), InlineData("break")]
     [InlineData("calibrate"), InlineData("rules"), InlineData("coyote"), InlineData("spec"), InlineData("scripts")]
     [InlineData("runs")]
+    [Trait("Tier", "Full")]
     public void A_released_command_of_this_project_still_exists(string command) =>
         Assert.Matches($@"Usage:\s+\S+ {command} ", Run($"{command} --help").Output);
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void An_argument_with_an_at_sign_is_read_from_a_file_only_if_that_file_exists()
     {
         File.WriteAllText(Path.Combine(_folder, "arguments"), "--help");

@@ -113,7 +113,7 @@ public class ServerPreparationTests
         }
     }
 
-    [Fact, Trait("Rule", "COORD-APPLY-1"), Trait("Rule", "COORD-PREP-2")]
+    [Fact, Trait("Rule", "COORD-APPLY-1"), Trait("Rule", "COORD-PREP-2"), Trait("Tier", "Full")]
     public void Pipelined_writes_have_the_same_result_as_writes_one_after_another() =>
         Gen.Select(Gen.Int[0, 7], Gen.Int[0, 3], Gen.Int[-1, 2]).Array[1, 40].Sample(draws =>
         {

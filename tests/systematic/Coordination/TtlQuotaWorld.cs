@@ -6,7 +6,7 @@ namespace Reference.Systematic.Coordination;
 
 public class TtlQuotaWorldTests
 {
-    [Fact, Trait("Rule", "COORD-TTL-2"), Trait("Rule", "COORD-QUOTA-2")]
+    [Fact, Trait("Rule", "COORD-TTL-2"), Trait("Rule", "COORD-QUOTA-2"), Trait("Tier", "Full")]
     public void Model_checking_of_TTLs_and_quotas_finds_no_violation_and_reaches_every_coverage_goal()
     {
         var found = Explore(settings => new(settings));
@@ -16,15 +16,15 @@ public class TtlQuotaWorldTests
         Assert.All(TtlQuotaWorld.Goals, goal => Assert.True(found.Reached.GetValueOrDefault(goal) > 0, goal));
     }
 
-    [Fact, Trait("Rule", "COORD-INV-29")]
+    [Fact, Trait("Rule", "COORD-INV-29"), Trait("Tier", "Full")]
     public void Model_checking_finds_a_server_whose_writes_do_not_restart_the_TTL() =>
         Assert.Equal("COORD-INV-29", Explore(s => new CountsFromCreation(s)).Violation?.Broken.Invariant);
 
-    [Fact, Trait("Rule", "COORD-INV-32")]
+    [Fact, Trait("Rule", "COORD-INV-32"), Trait("Tier", "Full")]
     public void Model_checking_finds_a_server_that_ignores_byte_quotas() =>
         Assert.Equal("COORD-INV-32", Explore(s => new LimitsOnlyZnodes(s)).Violation?.Broken.Invariant);
 
-    [Fact, Trait("Rule", "COORD-INV-33")]
+    [Fact, Trait("Rule", "COORD-INV-33"), Trait("Tier", "Full")]
     public void Model_checking_finds_a_server_that_expires_only_TTL_znodes_that_have_had_children() =>
         Assert.Equal("COORD-INV-33", Explore(s => new WaitsForChildren(s)).Violation?.Broken.Invariant);
 

@@ -51,6 +51,7 @@ public sealed class CommandTests : IDisposable
     [InlineData("coyote epoch --strategy exhaustive --bug unflushed-epoch", "has no hosts")]
     [InlineData("coyote failover --shard 1/2", "--shard needs --json")]
     [InlineData("coyote --replay missing.json", "missing.json isn't a schedule")]
+    [Trait("Tier", "Full")]
     public async Task Wrong_usage_gets_advice(string arguments, string advice) =>
         Assert.Contains(advice, await Run(2, arguments));
 

@@ -57,7 +57,7 @@ public class StorageCheckTests
         Assert.Empty(goals.Except(report.Reached.Keys));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_saved_run_is_recognized_and_read_back()
     {
         var file = Path.GetTempFileName();

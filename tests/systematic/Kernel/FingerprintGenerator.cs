@@ -29,7 +29,7 @@ public class FingerprintGeneratorTests
     public void The_build_fails_if_a_generated_hash_function_could_miss_a_field(string type, string error) =>
         Assert.Contains(Generate(type).Errors, e => e.Contains(error, StringComparison.Ordinal));
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_generated_hash_function_does_not_depend_on_the_order_of_source_files()
     {
         const string One = "sealed partial record Pair : IFingerprinted { public int First { get; init; } }";

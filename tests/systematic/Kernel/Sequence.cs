@@ -4,7 +4,7 @@ namespace Reference.Systematic.Kernel;
 
 public class SequenceTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_sequence_contains_the_same_items_as_a_list_after_the_same_changes() =>
         Gen.Int[-40, 70].Array[0, 80].Sample(moves =>
         {

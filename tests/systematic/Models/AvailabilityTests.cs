@@ -30,6 +30,7 @@ public class AvailabilityTests
     [Theory]
     [InlineData(typeof(OverlooksTheDead), "ElectsAtOnce"), InlineData(typeof(TellsNobody), "TellsTheReplicas")]
     [InlineData(typeof(PausesForEver), "AwaitsWhatItBegan"), InlineData(typeof(DropsFailedCommands), "KeepsTheCommand")]
+    [Trait("Tier", "Full")]
     public void A_controller_with_a_liveness_bug_violates_the_matching_guard_of_the_proved_model(
         Type wrong, string duty)
     {

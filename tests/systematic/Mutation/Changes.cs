@@ -35,7 +35,7 @@ public class ChangesTests
     private static readonly Mutant[] All =
         [.. Toy.SyntaxTrees.SelectMany(file => new Changes(Toy.GetSemanticModel(file)).All())];
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void One_build_contains_the_original_code_and_each_mutant_that_compiles()
     {
         var mutants = All.Where(m => m.File == "Toy.cs" && Schemata.Compiles(Toy, m)).ToArray();
@@ -71,7 +71,7 @@ public class ChangesTests
     public void A_mutant_in_a_helper_has_the_rule_of_the_caller() =>
         Assert.Equal("TOY-1", new RuleFinder(Toy).Of(All.Single(m => m.Kind == ChangeKind.ShiftedComparison)).Single());
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_sample_depends_only_on_the_seed_and_covers_all_kinds_and_files()
     {
         Assert.Equal(Draw(All, 1), Draw(Enumerable.Reverse(All), 1));

@@ -33,7 +33,7 @@ public class PlayingTests
             }
     }
 
-    [Theory, MemberData(nameof(Bugs))]
+    [Theory, MemberData(nameof(Bugs)), Trait("Tier", "Full")]
     public void The_run_of_a_known_bug_shows_the_ignored_rule_and_ends_with_two_facts(string id)
     {
         var (last, differsAt) = SavedRuns.OfBug(id)!.Replay(First(id));
@@ -98,7 +98,7 @@ public class PlayingTests
         Assert.Contains(message, run.Delay(4, 1, 3)!.Path[5].Picture.InFlight);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Random_runs_break_more_often_near_the_broken_step()
     {
         var run = StartRun;

@@ -36,7 +36,7 @@ public class RecordingTests
         }
     }
 
-    [Theory, MemberData(nameof(Worlds))]
+    [Theory, MemberData(nameof(Worlds)), Trait("Tier", "Full")]
     public void After_an_hour_of_clicks_a_cluster_is_as_small_as_before_and_recovers(string world)
     {
         var (cluster, draws) = (new Recording(world), new Draws(1));

@@ -29,6 +29,7 @@ public class ClusterChecksTests
     [InlineData(typeof(WatchThenRead)), InlineData(typeof(RebootedReplicaStaysInIsr))]
     [InlineData(typeof(ServesTooEarly)), InlineData(typeof(SameEpochAgain))]
     [InlineData(typeof(DeletionSkipsDeadBrokers))]
+    [Trait("Tier", "Full")]
     public void A_property_finds_a_wrong_rule_of_the_controller(Type wrong)
     {
         var world = ClusterChecks.All.Single(world => world.Name == "spec-controller");

@@ -10,7 +10,7 @@ public class EnsembleChecksTests
     /// disk.</summary>
     public static TheoryData<string> Bugs => ["A1", "A4", "A8", "A12", "A13", "B1", "B9", "B11", "C2", "C4", "G1"];
 
-    [Theory, MemberData(nameof(Bugs))]
+    [Theory, MemberData(nameof(Bugs)), Trait("Tier", "Full")]
     public void The_simulation_of_one_server_finds_a_known_bug(string id) => AssertFinds("spec-zab-server", id);
 
     [Theory, InlineData("A7"), InlineData("B2"), InlineData("G2")]

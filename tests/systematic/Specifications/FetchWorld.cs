@@ -22,6 +22,7 @@ public class FetchWorldTests
     [InlineData(typeof(NeverCounts), "FETCH-SESSION-")]
     [InlineData(typeof(KeepsSession), "FETCH-SESSION-")]
     [InlineData(typeof(EvictsFollowers), "FETCH-SESSION-3")]
+    [Trait("Tier", "Full")]
     public void A_property_notices_a_wrong_rule(Type wrong, string rule) => Assert.StartsWith(rule,
         PartitionChecks.All.Single(world => world.Name == "spec-fetch")
             .Unguarded(new(Rules.Correct.With(wrong), [])).Simulate(seed: 1, runs: 300).Found?.Broken.Invariant);

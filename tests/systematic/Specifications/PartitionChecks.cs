@@ -11,7 +11,7 @@ public class PartitionChecksTests
 
     public static TheoryData<string> Bugs => [.. ZooBugs.All.Where(bug => bug.Fits(OneReplica)).Select(bug => bug.Id)];
 
-    [Theory, MemberData(nameof(Bugs))]
+    [Theory, MemberData(nameof(Bugs)), Trait("Tier", "Full")]
     public void The_specification_finds_each_known_bug_of_a_replica(string id)
     {
         var rules = ZooBugs.All.Single(bug => bug.Id == id).AddTo(Rules.Correct);

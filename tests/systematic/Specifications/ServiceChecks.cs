@@ -11,11 +11,11 @@ public class ServiceChecksTests
 
     private static WorldEntry Service => ServiceChecks.All.Single(world => world.Name == "spec-service");
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_client_may_be_the_superuser_both_by_skipACL_and_by_its_password() => Assert.Null(Service
         .Unguarded(new(Rules.Correct, [])).Simulate(seed: 1861563720, runs: 20, stepsPerRun: 1000).Found);
 
-    [Theory, MemberData(nameof(Bugs))]
+    [Theory, MemberData(nameof(Bugs)), Trait("Tier", "Full")]
     public void The_specification_finds_each_known_bug_of_the_coordination_service(string id)
     {
         var rules = ZooBugs.Find(id)!.AddTo(Rules.Correct);

@@ -32,7 +32,7 @@ public class ClusterModelTests
         }
     }
 
-    [Theory, InlineData("D10"), InlineData("D12")]
+    [Theory, InlineData("D10"), InlineData("D12"), Trait("Tier", "Full")]
     public void A_replicas_bug_is_found_by_the_same_run(string id)
     {
         var rules = ZooBugs.All.Single(bug => bug.Id == id).AddTo(Rules.Correct);

@@ -30,7 +30,7 @@ public class ConsumerWorldTests
     }
 
     [Fact, Trait("Rule", "GROUP-INV-15"), Trait("Rule", "GROUP-INV-16"), Trait("Rule", "GROUP-INV-17")]
-    [Trait("Rule", "GROUP-LIVE-3")]
+    [Trait("Rule", "GROUP-LIVE-3"), Trait("Tier", "Full")]
     public void Random_runs_reach_every_goal_and_break_nothing() => Walk(runs: 20);
 
     [Fact, Trait("Tier", "Nightly")]

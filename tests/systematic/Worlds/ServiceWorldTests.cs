@@ -29,7 +29,7 @@ public class ServiceWorldTests
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Nested_znodes_containers_and_lasting_watches_break_no_invariant()
     {
         string[] paths = ["/a", "/a/x", "/c"];
@@ -49,7 +49,7 @@ public class ServiceWorldTests
         AssertNoBug(SimulatedRuns.Run("service", () => start, seed: 1, runs: 150));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_same_seed_gives_the_same_state_hashes()
     {
         static ulong Chain(ulong seed) =>

@@ -12,7 +12,7 @@ namespace Reference.Systematic.Worlds;
 /// finish.</summary>
 public class TimedClusterTests
 {
-    [Fact, Trait("Rule", "CTRL-TIME-1"), Trait("Rule", "CTRL-TIME-3")]
+    [Fact, Trait("Rule", "CTRL-TIME-1"), Trait("Rule", "CTRL-TIME-3"), Trait("Tier", "Full")]
     public void A_killed_leader_is_replaced_and_rejoins_the_ISR() =>
         Assert.DoesNotContain(ExploredWorldTests.FixpointOf("failover-partition-kill").Reached, g => g.Value == 0);
 

@@ -33,7 +33,7 @@ public class WorldTests
     public void Simulated_runs_of_two_replicas_break_no_invariant() =>
         AssertNoBug(SimulatedRuns.Run("partition2", () => PartitionWorlds.Partition2(), seed: 4, runs: 2_500));
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_same_seed_gives_the_same_state_hashes_in_every_world()
     {
         AssertRepeats(seed => SimulatedRuns.Run("zab", () => EnsembleWorlds.Zab(), seed, runs: 20, chain: true).Chain);
@@ -60,7 +60,7 @@ public class WorldTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Coyote_finds_no_bug_in_a_partition()
     {
         foreach (var strategy in Strategies())

@@ -88,7 +88,7 @@ public class ObserverTests
         Assert.Equal((Phase.Election, 7), (step.State.Phase, step.State.Durable.AcceptedEpoch));
     }
 
-    [Fact, Trait("Rule", "ZAB-INV-29")]
+    [Fact, Trait("Rule", "ZAB-INV-29"), Trait("Tier", "Full")]
     public void The_explorer_notices_an_observer_whose_ACK_counts()
     {
         var setup = EnsembleWorlds.WithObserver(EnsembleWorlds.Oracle(s => new Votes(s), rounds: 1, crashes: 0));

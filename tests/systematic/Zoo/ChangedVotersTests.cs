@@ -10,7 +10,7 @@ public class ChangedVotersTests
 {
     /// <summary>Both bugs are harmless with a single voter. So they can only show in the voters that a reconfig has
     /// chosen.</summary>
-    [Theory, Trait("Rule", "ZAB-QUORUM-1"), InlineData("A1", 2, 2), InlineData("A2", 3, 3)]
+    [Theory, Trait("Rule", "ZAB-QUORUM-1"), InlineData("A1", 2, 2), InlineData("A2", 3, 3), Trait("Tier", "Full")]
     public void Model_checking_finds_a_miscounted_quorum_after_a_reconfig_has_added_a_voter(
         string id, int servers, int rounds)
     {

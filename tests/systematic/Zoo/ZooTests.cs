@@ -54,7 +54,7 @@ public class ZooTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Every_engine_reports_a_false_invariant_in_every_world()
     {
         foreach (var bug in ZooBugs.All.DistinctBy(a => (a.Engine, a.World)))

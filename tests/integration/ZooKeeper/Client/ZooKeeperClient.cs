@@ -333,7 +333,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.InRange((await client.ExistsAsync("/n"))!.Value.Version, done, 2000);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Tier", "Full")]
     public async Task A_silent_session_expires_and_its_ephemeral_znodes_are_deleted(string target)
     {
         await using var other = await NewRootAsync(target);

@@ -48,6 +48,7 @@ public sealed class FeatureTests(Targets targets)
         await Tools.KazooAsync("ttl", (await targets.GetAsync(target)).Connect, targets.NewRoot()));
 
     [Needs(Tools.ZkCli, "zkCli.sh"), Apache, Own, Trait("Rule", "COORD-QUOTA-1"), Trait("Rule", "COORD-QUOTA-2")]
+    [Trait("Tier", "Full")]
     public async Task ZkCli_sets_lists_and_deletes_a_quota(string target)
     {
         var root = targets.NewRoot();

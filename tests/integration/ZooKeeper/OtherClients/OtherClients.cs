@@ -26,6 +26,7 @@ public sealed class OtherClientsTests(Targets targets)
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "ZooKeeper", "OtherClients");
 
     [Needs("/usr/lib/python3/dist-packages/kazoo/client.py", "kazoo"), Apache, Own]
+    [Trait("Tier", "Full")]
     public async Task Kazoo_gets_the_same_responses_from_every_ensemble(string target)
     {
         var servers = await targets.GetAsync(target);
@@ -39,6 +40,7 @@ public sealed class OtherClientsTests(Targets targets)
     }
 
     [Needs(ZkCli, "zkCli.sh"), Apache, Own]
+    [Trait("Tier", "Full")]
     public async Task ZkCli_gets_the_same_responses_from_every_ensemble(string target)
     {
         var servers = await targets.GetAsync(target);

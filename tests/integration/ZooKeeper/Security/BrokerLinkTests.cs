@@ -99,7 +99,7 @@ public sealed class BrokerLinkTests : IDisposable
         string Fault(string line) => Assert.Throws<UserError>(() => Read([.. lines, line])).Message;
     }
 
-    [Fact, Trait("Rule", "CTRL-REG-10")]
+    [Fact, Trait("Rule", "CTRL-REG-10"), Trait("Tier", "Full")]
     public async Task A_running_broker_serves_on_and_returns_once_the_ensemble_takes_its_password_again()
     {
         string[] lines = [$"clientPort={Ports.Free()}", Required, "maxSessionTimeout=3000"];
@@ -129,7 +129,7 @@ public sealed class BrokerLinkTests : IDisposable
         Assert.Null(broker.Broker.Failed.Exception);
     }
 
-    [Fact, Trait("Rule", "SEC-ZK-11")]
+    [Fact, Trait("Rule", "SEC-ZK-11"), Trait("Tier", "Full")]
     public async Task The_migration_protects_the_znodes_of_a_running_cluster_and_opens_them_again()
     {
         await using var server = Server();

@@ -17,7 +17,7 @@ public sealed class PeerTrustTests : IDisposable
     private readonly int[] _ports = [Ports.Free(), Ports.Free(), Ports.Free()];
 
     [Fact, Trait("Rule", "SEC-ZK-8"), Trait("Setting", "sslQuorum"), Trait("Setting", "portUnification")]
-    [Trait("Setting", "ssl.quorum.keyStore.location")]
+    [Trait("Setting", "ssl.quorum.keyStore.location"), Trait("Tier", "Full")]
     public async Task An_ensemble_changes_to_TLS_one_server_at_a_time()
     {
         ConfiguredServer[] servers = [Server(1), Server(2), Server(3)];

@@ -27,7 +27,7 @@ public sealed class TraceSecretsTests : IDisposable
 
     /// <summary>Secrets pass as requests, forwarded requests and transactions. Later they come from the disk, and to a
     /// server with an empty disk from the leader's snapshot.</summary>
-    [Theory, InlineData(true), InlineData(false), Trait("Rule", "SEC-ZK-12")]
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "SEC-ZK-12"), Trait("Tier", "Full")]
     public async Task A_trace_holds_no_secret_and_replays(bool isSecured)
     {
         string[] lines = isSecured ? [_files.Users, $"DigestAuthenticationProvider.superDigest=ann:{Hash}"] : [];
@@ -59,7 +59,7 @@ public sealed class TraceSecretsTests : IDisposable
     }
 
     /// <summary>The id of such a session is computed from its password.</summary>
-    [Fact, Trait("Rule", "SEC-ZK-12")]
+    [Fact, Trait("Rule", "SEC-ZK-12"), Trait("Tier", "Full")]
     public async Task The_trace_of_a_read_only_session_replays()
     {
         string[] lines = [_files.Users, "readonlymode.enabled=true", "initLimit=10"];

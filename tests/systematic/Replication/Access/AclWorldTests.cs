@@ -21,6 +21,7 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(Explore(AclSetup.Requests).Reached[AclWorld.Goals[^1]] > 0);
 
     [Theory, InlineData("SEC-ACL-2"), InlineData("SEC-ACL-3"), InlineData("SEC-ACL-4"), InlineData("SEC-ACL-13")]
+    [Trait("Tier", "Full")]
     public void The_checks_catch_a_generated_mutant_of_an_ACL_rule(string rule) =>
         Assert.NotNull(RuleBreaking.Search(rule, "", 1, 300, tryKnownBugs: false, goalIsEnough: true));
 

@@ -8,6 +8,7 @@ public class MutantTests
 {
     [Theory, InlineData("D1"), InlineData("D2"), InlineData("D3"), InlineData("D6"), InlineData("D8"), InlineData("D9")]
     [InlineData("D10"), InlineData("D11"), InlineData("D12"), InlineData("D15")]
+    [Trait("Tier", "Full")]
     public void Long_random_runs_find_each_known_replication_bug(string bug)
     {
         var rules = ZooBugs.Find(bug)!.AddTo(Rules.Correct);
