@@ -31,6 +31,7 @@ public class AvailabilityTests
     [InlineData(typeof(OverlooksTheDead), "ElectsAtOnce"), InlineData(typeof(TellsNobody), "TellsTheReplicas")]
     [InlineData(typeof(PausesForEver), "AwaitsWhatItBegan"), InlineData(typeof(DropsFailedCommands), "KeepsTheCommand")]
     [InlineData(typeof(PrefersMetadata), "WorksOffTheBacklog")]
+    [Trait("Tier", "Full")]
     public void A_controller_with_a_liveness_bug_violates_the_matching_guard_of_the_proved_model(
         Type wrong, string duty)
     {
