@@ -29,7 +29,8 @@ internal sealed class UnitTests(string folder)
         var dot = check.Name.LastIndexOf('.');
         var type = _tests.GetType(check.Name[..dot])!;
         var method = type.GetMethod(check.Name[(dot + 1)..])!;
-        var rows = method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method));
+        var rows = method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method))
+            .Select(row => row ?? new object?[1]);      // InlineData(null) has no array
         var types = method.GetParameters().Select(parameter => parameter.ParameterType).ToArray();
         foreach (var row in rows.DefaultIfEmpty([]).Select(row => ArgumentsOf(method.GetParameters(), row)))
             (method.Invoke(Activator.CreateInstance(type), Reflector.ConvertArguments(row, types)) as Task)?.Wait();
