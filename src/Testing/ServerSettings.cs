@@ -71,7 +71,7 @@ internal static class ServerSettings
             "dataDir=test-cluster", $"{port}Address=127.0.0.1", $"{port}={server.ClientPort.Endpoint.Port}",
             // The servers don't use the port for elections, but the line must name one.
             .. all.Select(other => $"server.{other.Id}={other.PeerPort}:{other.Id}"),
-            "tickTime=500", "maxSessionTimeout=60000", "maxClientCnxns=0", "4lw.commands.whitelist=*",
+            "tickTime=500", "initLimit=40", "maxSessionTimeout=60000", "maxClientCnxns=0", "4lw.commands.whitelist=*",
             "admin.enableServer=false", .. secrets?.EnsembleLines ?? [],
         ];
         return Read(nameof(options.EnsembleSettings), lines, options.EnsembleSettings, ZooKeeperKeys.Table,

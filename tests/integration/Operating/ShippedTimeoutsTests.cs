@@ -1,0 +1,87 @@
+using Reference.Broker.Nodes;
+using Reference.Commands;
+using Reference.Ensemble.Settings;
+using Reference.Ensemble.StateMachines;
+using Reference.Hosting;
+using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+using Reference.Integration.Nodes;
+using Reference.Models;
+using Reference.Testing;
+
+namespace Reference.Integration.Operating;
+
+/// <summary>The theorem FailoverEnds holds only if the timeouts leave room for the network and the disks. These tests
+/// check that for all timeouts that we choose for our users.</summary>
+public sealed class ShippedTimeoutsTests : IDisposable
+{
+    private static readonly string[] Keys = ["tickTime", "initLimit", "syncLimit"];
+
+    private readonly TemporaryFolder _folder = new();
+
+    [Fact]
+    public void The_defaults_are_covered_but_shorter_limits_are_not()
+    {
+        Assert.True(IsCovered(With([])));
+        Assert.False(IsCovered(With(["tickTime=500", "initLimit=10"])));
+        Assert.False(IsCovered(With(["tickTime=200", "initLimit=100", "syncLimit=2"])));
+    }
+
+    [Fact]
+    public void Each_deployment_file_is_covered()
+    {
+        var files = Directory.GetFiles(Installed.InRepository("deploy"), "*", SearchOption.AllDirectories)
+            .Where(file => File.ReadLines(file).Any(IsTimeout)).ToList();
+
+        Assert.NotEmpty(files);
+        Assert.All(files, file => Assert.True(IsCovered(With(File.ReadLines(file)))));
+    }
+
+    [Theory, InlineData("ZOO_MY_ID"), InlineData("ZOO_SERVER_ID"), InlineData("ZOOKEEPER_SERVER_ID")]
+    public void The_defaults_of_each_kind_of_container_image_are_covered(string variable)
+    {
+        var variables = new Dictionary<string, string> { [variable] = "1" };
+        var plan = EnsembleImage.Plan(new Container(variables, _folder.Path, () => null));
+        Assert.True(IsCovered(EnsembleSettings.From(plan.OpenConfig(), plan.Id)));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void The_local_cluster_is_covered(bool isPatient)
+    {
+        var cluster = LocalCluster.Prepare(_folder.Path, 1000, 2000, new ClusterOptions { IsPatient = isPatient });
+        Assert.True(IsCovered(With(File.ReadLines(cluster.Ensemble.First().Configuration))));
+    }
+
+    [Fact]
+    public void The_cluster_for_network_faults_is_covered() => Assert.True(IsCovered(With(NetworkAttack.Timeouts)));
+
+    [Fact]
+    public async Task The_test_cluster_is_covered()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 0 });
+        Assert.True(IsCovered(((EnsembleNode)cluster.EnsembleServer(1)).Settings));
+    }
+
+    [Fact]
+    public async Task A_controller_with_process_roles_is_covered()
+    {
+        await using var nodes = new NodeFiles();
+        nodes.Write(1, "controller", nodes.Voters(1));
+        Assert.True(IsCovered(ControllerNode.EnsembleOf(nodes.SettingsOf(1))));
+    }
+
+    [Fact]
+    public void The_server_for_custom_state_machines_is_covered() => Assert.True(IsCovered(
+        new ZabServerOptions { Id = 1, Servers = ["127.0.0.1:1"], Folder = _folder.Path }.ToSettings()));
+
+    public void Dispose() => _folder.Dispose();
+
+    /// <summary>A server pauses for up to 100 ms before it dials again.</summary>
+    private static bool IsCovered(EnsembleSettings settings) =>
+        FailoverJudge.Covers(settings.Alarms, voters: 5, observers: 0, message: 2, write: 10, reopen: 110);
+
+    private static bool IsTimeout(string line) => Keys.Contains(line.Split('=')[0].Trim());
+
+    private static EnsembleSettings With(IEnumerable<string> lines) => EnsembleSettings.From(
+        Properties.Parse("zoo.cfg", ["dataDir=data", "clientPort=2181", .. lines.Where(IsTimeout)]), id: 1);
+}
