@@ -14,8 +14,8 @@ public sealed partial record Send(NodeId To, Message Message) : Effect
     public override string ToString() => $"→{To} {Message}";
 }
 
-/// <summary>Sends a follower a <see cref="Snap"/> message with a snapshot of the replicated data. The message must not
-/// overtake earlier messages to that follower.</summary>
+/// <summary>Sends a <see cref="Snap"/> message with a snapshot of the replicated data to a follower, or to a leader
+/// that catches up. The message must not overtake earlier messages on that link.</summary>
 public sealed partial record SendSnapshot(NodeId To) : Effect
 {
     /// <summary>The configuration to send with the snapshot, or null if there has never been a reconfig.</summary>
@@ -58,7 +58,7 @@ public sealed partial record Deliver(Zxid Zxid, Payload Txn) : Effect
     public override string ToString() => $"Deliver {Zxid}";
 }
 
-/// <summary>A follower replaces its znodes and sessions with the contents of the leader's snapshot.</summary>
+/// <summary>A follower, or a leader that catches up, replaces its znodes and sessions with a snapshot.</summary>
 public sealed partial record Restore(Zxid Zxid, Payload Content) : Effect
 {
     /// <inheritdoc/>

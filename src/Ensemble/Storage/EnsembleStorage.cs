@@ -198,7 +198,7 @@ public sealed class EnsembleStorage : IDisposable
         _logger.LogInformation("this server now has a vote");
     }
 
-    /// <summary>Replaces this server's data with a snapshot from the leader. The snapshot takes effect only when its
+    /// <summary>Replaces this server's data with a snapshot from a peer. The snapshot takes effect only when its
     /// temporary file is renamed. If the server crashes before the rename, the old data stays valid.</summary>
     private async Task InstallAsync(InstallSnapshot write)
     {
