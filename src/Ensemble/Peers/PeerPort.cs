@@ -284,7 +284,8 @@ public sealed partial class PeerPort : IDisposable
                 + $"server with the higher id may connect");
         admit(hello.From, connection);
         await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
-        return LinkTo(hello, connection, reader);
+        // The election counts links, so wait for proof that our greeting has arrived (ZAB-LINK-2).
+        return await reader.FillAsync(1).ConfigureAwait(false) ? LinkTo(hello, connection, reader) : null;
     }
 
     private string? RefusalOf(Hello hello) => hello.HostsMachine != _settings.HostsMachine

@@ -36,7 +36,7 @@ internal static class TraceFormat
     /// gained a field has another hash, even if it behaves the same.</summary>
     public static bool HashesAlike(int format, string kind) => kind switch
     {
-        "broadcast" => format >= 9,
+        "broadcast" => format >= 11,
         "service" => format >= 6,
         "replica" => format >= 5,
         "coordinator" => format >= 11,

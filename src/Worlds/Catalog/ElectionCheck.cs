@@ -27,7 +27,7 @@ public sealed record ElectionCheck(string Name, string Faults, int Crashes, bool
     private bool Freezes { get; init; }
 
     public WorldEntry World => WorldEntry.Of(Name, Areas.Zab,
-        () => $"every election ends: 3 servers, no limit on rounds or timers, {Faults}",
+        () => $"every election ends: 3 servers, no limit on votes or timers, {Faults}",
         3, variant => Start(variant.Rules), typeof(Peer));
 
     /// <summary>Creates an election simulation that the command <c>explore</c> can run. Its servers use the given

@@ -66,7 +66,7 @@ public static class ProgressChecks
     public static ExploredWorld Livelock => (ElectionCheck.SilentFailure with { Name = "election-livelock" })
         .With(Rules.Correct.With(typeof(KeepsOldVote))) with
     {
-        Says = "election-ends-silent, but a server keeps its old vote in a later round",
+        Says = "election-ends-silent with rounds, in which a server keeps its old vote",
         HasBug = true,
     };
 

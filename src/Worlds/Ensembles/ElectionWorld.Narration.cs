@@ -23,7 +23,10 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
     {
         var node = move.Owner + 1;
         var (was, now) = (StatusOf(before.Servers[move.Owner].State), StatusOf(Servers[move.Owner].State));
-        var correct = before with { Setup = new(Size, Setup.Crashes, 0, 0, 0, settings => new(settings)) };
+        var correct = before with
+        {
+            Setup = new(Size, Setup.Crashes, 0, 0, 0, s => HasRounds ? new FastLeaderElection(s) : new Peer(s)),
+        };
         var expected = StatusOf(correct.Apply(move).Servers[move.Owner].State);
 
         var cause = RunEvent.OfTrail([before.Describe(move)], node, number).Single();
@@ -34,9 +37,9 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
                 number, RunEventKind.Difference, node, 0, $"RULE BROKEN HERE: a correct server {expected}", []);
     }
 
-    private static string Describe(Packet packet, int from, int to) => (packet as Packet.Carries)?.Message switch
+    private string Describe(Packet packet, int from, int to) => (packet as Packet.Carries)?.Message switch
     {
-        Notification { Standing: Standing.Looking } vote => $"{from}→{to} {ZabText.Of(vote)} in round {vote.Round}",
+        Notification { Standing: Standing.Looking } vote => $"{from}→{to} {ZabText.Of(vote)}{InRound(vote.Round)}",
         Message message => $"{from}→{to} {ZabText.Of(message)}",
         _ => $"notices that its old connection to {from} is closed",
     };
@@ -54,11 +57,14 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
         _ => "CRASHES, and restarts with an empty disk",
     };
 
-    private static string StatusOf(NodeState? server) => server switch
+    private string InRound(int round) => HasRounds ? $" in round {round}" : "";
+
+    private string StatusOf(NodeState? server) => server switch
     {
         null => "is down",
         { Leading: not null } => "wins the election",
         { HasVote: false } => "has lost its data, so it can neither vote nor lead",
-        _ => $"votes for {server.Vote.Candidate} in round {server.Round}",
+        { Vote.IsBlank: true } => "votes for nobody",
+        _ => $"votes for {server.Vote.Candidate}{InRound(server.Round)}",
     };
 }

@@ -71,7 +71,7 @@ public sealed partial record ElectionWorld(
     IEnumerable<string> IDiffersFromServers.Differences =>
     [
         Unchecked.LaterPhases, Unchecked.SomeOrders,
-        .. Unchecked.If(FailsSilently && !Freezes, Unchecked.SilentCandidate),
+        .. Unchecked.If(LacksTimeout, Unchecked.SilentCandidate),
     ];
 
     /// <inheritdoc/>
@@ -148,6 +148,12 @@ public sealed partial record ElectionWorld(
     [NotInFingerprint("the same in every state of a run")]
     private bool Freezes { get; init; }
 
+    private bool HasRounds => Setup.Peers[0] is FastLeaderElection;
+
+    /// <summary>With rounds, one voter's broken link makes all vote anew, so no silent candidate has to time out.
+    /// </summary>
+    private bool LacksTimeout => HasRounds && FailsSilently && !Freezes;
+
     private bool VotesForBest(int i) => Servers[i].State?.Vote.Candidate == new NodeId(BestCandidate + 1);
 
     private bool IsSet(int i, Alarm alarm) => (Servers[i].Alarms >> (int)alarm & 1) != 0;
@@ -183,8 +189,7 @@ public sealed partial record ElectionWorld(
     {
         foreach (var (peer, message) in step.Links)
             links = message is null ? links.Close(i, peer) : links.Send(i, peer, message);
-        // If a voter has seen the link break, the election must end without the timeout for a silent candidate.
-        var next = FailsSilently && !Freezes && step.Next.State is { } s
+        var next = LacksTimeout && step.Next.State is { } s
             ? step.Next with { State = s with { UnansweredVotes = 0 } }
             : step.Next;
         return this with { Servers = Servers.SetItem(i, next), Links = links };

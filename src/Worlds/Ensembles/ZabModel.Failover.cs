@@ -64,7 +64,8 @@ public sealed partial class ZabModel
                 moves.Clear();
                 _rules.Moves(ref frame, state.Clocks, moves);
                 taken.Add(taken.Count < first.Length ? first[taken.Count] : moves[draws.Below(moves.Count)]);
-                if (!moves.Contains(taken[^1])) throw new ArgumentException($"{taken[^1]} is impossible", nameof(first));
+                if (!moves.Contains(taken[^1]))
+                    throw new ArgumentException($"{taken[^1]} is impossible", nameof(first));
                 (state, var broken, _) = After(state, taken[^1]);
                 (ticks, events) = taken[^1].Kind == Failover.Tick ? (ticks + 1, 0) : (ticks, events + 1);
                 if (events >= TimedSearch.MaxEventsPerTick)

@@ -199,6 +199,7 @@ public sealed class EditedFilesTests : EditedEnsemble
         new Hello(new(2), new(1), 0, [new(1)]) { Lineage = lineage }.Write(writer);
         writer.End();
         writer.Flush();
+        await link.WriteAsync(new byte[1], default);      // the start of its vote
 
         await UntilWarned(1, "server 2 runs an older release");
     }

@@ -109,6 +109,21 @@ public sealed class PeerPortTests : IDisposable
         Assert.Contains(server.Warnings, line => line.Contains("speaks versions 2 to 3", StringComparison.Ordinal));
     }
 
+    /// <summary>A proxy that forwards only one direction must not make a server think that it has a quorum.</summary>
+    [Fact(Timeout = Targets.LimitMs), Trait("Rule", "ZAB-LINK-2")]
+    public async Task A_server_does_not_use_a_link_whose_peer_never_reacts_to_its_greeting()
+    {
+        await using var server = StartFirstOfTwo(null, "syncLimit=10");
+        using var peer = await TcpNetwork.Instance.ConnectAsync("127.0.0.1", _port, default);
+        using var reader = new FrameReader(peer, 1024);
+
+        await SendAsync(peer, Greeting(2, 3));
+
+        Assert.True(await reader.ReadAsync() & reader.TryRead(out _));
+        Assert.True(await Record.ExceptionAsync(async () => Assert.False(await reader.ReadAsync(), "it sent a vote"))
+            is null or IOException);
+    }
+
     /// <summary>The clock moves by fewer ticks than the default of either limit.</summary>
     [Theory(Timeout = Targets.LimitMs), Trait("Setting", "initLimit"), Trait("Setting", "syncLimit")]
     [InlineData("initLimit", false)]

@@ -103,11 +103,13 @@ public class ZabJudgeTests
     public void A_leader_may_copy_only_the_history_that_its_follower_has_reported(bool snap, uint at, string? guard)
     {
         var (peer, vote) = (new Peer(Third), One.Votes(Three, epoch: 1, last: Z(1, 3)));
-        var (state, refused) = (Looking(peer, Disk(2, 1, Z(1, 1), Z(1, 2), Z(1, 3))), default(string));
+        var state = Looking(peer, Disk(2, 1, Z(1, 1), Z(1, 2), Z(1, 3))) with { IsBackingOff = true };
+        string? refused = null;
         Message[] start = snap ? [new Snap(Z(2, at), Text)] : [new Trunc(Z(1, at)), new Propose(Z(2, 1), Text)];
         Input[] inputs =
         [
-            new Disconnected(Two), vote, One.Sends(new CEpoch(2)), new Persisted(1),
+            new Disconnected(Two), vote, new AlarmFired(Alarm.ElectionSettles),
+            One.Sends(new CEpoch(2)), new Persisted(1),
             One.Sends(new AckEpoch(true, 2, Z(2, 2), [Zxid.Zero, Z(1, 2), Z(2, 2)])),
             .. start.Select(message => One.Sends(message)),
             One.Sends(new Propose(Z(2, 2), Text)), One.Sends(new NewLeader(2, Z(2, 2))),

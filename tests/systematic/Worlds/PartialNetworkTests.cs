@@ -63,7 +63,8 @@ public class PartialNetworkTests
 
     private static void AssertPasses(Func<Move[], ulong, Finding?> run, int leader, int ahead, int graph, int schedule)
     {
-        var broken = run(Fault(leader, ahead, graph), (ulong)((schedule * Followings + ahead) * Graphs + graph))?.Broken;
+        var seed = (ulong)((schedule * Followings + ahead) * Graphs + graph);
+        var broken = run(Fault(leader, ahead, graph), seed)?.Broken;
         Assert.True(broken is null, $"leader {leader}, ahead {ahead}, graph {graph}, schedule {schedule}: {broken}");
     }
 

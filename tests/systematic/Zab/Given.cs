@@ -49,8 +49,12 @@ internal static class Given
             new Started(), new Connected(One), new Connected(Two), new Connected(Three)).State;
 
     /// <summary>Creates a state in which server 3 has won the election, but has no followers yet.</summary>
-    public static NodeState Leading(Peer three, Durable? disk = null) =>
-        three.After(Looking(three, disk), One.Votes(Three), Two.Votes(Three)).State;
+    public static NodeState Leading(Peer three, Durable? disk = null)
+    {
+        var looking = Looking(three, disk);
+        var vote = Ballot(looking.Vote, 1, Standing.Looking);
+        return three.After(looking, One.Sends(vote), Two.Sends(vote)).State;
+    }
 
     /// <summary>Creates a state in which server 3 leads epoch 1. Server 1 follows it, but server 2 hasn't joined
     /// yet.</summary>

@@ -118,13 +118,14 @@ public class PeerElectionTests
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_without_links_to_a_quorum_votes_for_nobody_or_even_for_an_older_history()
     {
-        var peer = new Peer(new(Three, [One, Two, Three, new(4), new(5)]));
-        var leaf = peer.After(Peer.Recover(Disk(1, 1, Z(1, 1))), new Started(), new Connected(One)).State;
+        NodeId four = new(4), five = new(5);
+        var peer = new Peer(new(Three, [One, Two, Three, four, five]));
+        var leaf = peer.After(Peer.Recover(Disk(1, 1, Z(1, 1))), new Started(), new Connected(four)).State;
 
         Assert.True(leaf.Vote.IsBlank);
-        Assert.Equal(One, peer.After(leaf, One.Votes(One)).State.Vote.Candidate);
-        Assert.Equal(new(Three, 1, Z(1, 1)), peer.After(leaf, One.Votes(One), new Connected(Two)).State.Vote);
-        Assert.True(peer.After(leaf, new Connected(Two), Two.Votes(Two, 1, Standing.Joining)).State.Vote.IsBlank);
+        Assert.Equal(four, peer.After(leaf, four.Votes(four)).State.Vote.Candidate);
+        Assert.Equal(new(Three, 1, Z(1, 1)), peer.After(leaf, four.Votes(four), new Connected(five)).State.Vote);
+        Assert.True(peer.After(leaf, new Connected(five), five.Votes(five, 1, Standing.Joining)).State.Vote.IsBlank);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-4")]

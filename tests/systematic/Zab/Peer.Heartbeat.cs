@@ -9,7 +9,7 @@ public class PeerHeartbeatTests
     public void A_follower_leaves_its_leader_when_the_link_breaks_and_ignores_later_messages()
     {
         var left = Server(1).After(Serving(Server(1)), new Disconnected(Three));
-        Assert.Equal((Phase.Election, 2), (left.State.Phase, left.State.Round));
+        Assert.Equal(Phase.Election, left.State.Phase);
         Assert.NotNull(Server(1).After(left.State, Three.Sends(new Propose(Z(9, 1), Text))).Ignored);
     }
 

@@ -31,7 +31,7 @@ public class PeerStallTests
         Assert.Equal(Standing.Looking, back.Standing);
 
         var slow = Server(3).After(back, One.Votes(Three, back.Round), Two.Votes(Three, back.Round),
-            new AlarmFired(Alarm.QuorumCheck), One.Sends(new CEpoch(0)), Overdue).State;
+            new AlarmFired(Alarm.ElectionSettles), One.Sends(new CEpoch(0)), Two.Sends(new CEpoch(0)), Overdue).State;
         Assert.Equal((true, Standing.Leading), (slow.IsStalled, slow.Standing));
     }
 
