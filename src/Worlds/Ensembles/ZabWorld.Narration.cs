@@ -131,6 +131,7 @@ public sealed partial record ZabWorld
         var isChosen = at == 0 && move is { Kind: ZabMoves.Deliver, Detail: 0 };
         return input switch
         {
+            Received { Message: Notification } when move.Kind is ZabMoves.Follow => null,
             Received r => RankedEvent.Of(RunEventKind.Message, id.Value, r.Message + ignored, ZabText.Of(r.Message),
                 r.Message is Diff ? Importance.None : Importance.Low, r.From.Value),
             Connected or Disconnected
