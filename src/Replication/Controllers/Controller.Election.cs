@@ -41,7 +41,8 @@ public partial class Controller
     private Step OnControllerChanged(ControllerState s) => s.Phase switch
     {
         ControllerPhase.Standby or ControllerPhase.Electing =>
-            WatchController(s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.ControllerChanged) }),
+            WatchController(s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.ControllerChanged) })
+                .Then(s => s.Reach.YieldedFor.IsEmpty ? Done(s) : StandLast(s)),
         ControllerPhase.Loading or ControllerPhase.Active => WatchController(s),
         _ => Ignore(s, "there is no session"),
     };

@@ -15,6 +15,10 @@ public partial class Controller
     /// </summary>
     internal const int PatientRounds = 3;
 
+    /// <summary>The rounds that a broker must miss before the controller gives way for it. By then, the followers of a
+    /// dead leader have reported it.</summary>
+    private const int YieldRounds = 8;
+
     private const int HeadStartMs = 500;
 
     /// <summary>
@@ -42,6 +46,7 @@ public partial class Controller
             Missed = s.Reach.Missed.Remove(m.Broker),
             Refusing = BrokerSet.Empty,
             YieldedEpoch = 0,
+            YieldedFor = s.Reach.YieldedFor.Remove(m.Broker),
         };
         var heard = s with { Reach = reach };
         if (Silent(s).Contains(m.Broker)) heard = RecheckSilentLeaders(heard);
@@ -105,7 +110,7 @@ public partial class Controller
     {
         if (s.Phase != ControllerPhase.Active) return Ignore(s, "this broker is not the active controller");
         var next = new SetAlarm(new ProbeRoundEnds(), settings.ProbeRoundMs);
-        if (ReachesEnough(s)) return CountRound(s).Then(next);
+        if (ReachesEnough(s)) return GiveWayOrCountRound(s, next);
         if (s.Reach.LonelyRounds + 1 >= PatientRounds) return GiveWay(s);
 
         var lonely = NextRound(s) with { LonelyRounds = s.Reach.LonelyRounds + 1 };
@@ -126,12 +131,48 @@ public partial class Controller
     /// so that another broker can win.
     /// </summary>
     [Rule("CTRL-REACH-3")]
-    private Step GiveWay(ControllerState s)
+    private Step GiveWay(ControllerState s) =>
+        GiveWay(s, new() { YieldedEpoch = s.Epoch, YieldedFor = s.Reach.YieldedFor },
+            "it reaches too few of the other brokers, so it may be cut off itself");
+
+    private Step GiveWay(ControllerState s, Reach remembered, string why) =>
+        Commit(s, new RemoveController(), [new RemoveEntry(MetadataKey.Controller)])
+            .Then(s => StepDown(s, why))
+            .Then(s => StandLast(s with { Reach = remembered }));
+
+    private static Step StandLast(ControllerState s) =>
+        Done(s with { Reach = s.Reach with { IsYielding = true } }, new SetAlarm(new StandAgain(), HeadStartMs));
+
+    /// <summary>A controller that can't command a needed leader resigns, but only once for each, because there may be
+    /// no broker that reaches all leaders.</summary>
+    [Rule("CTRL-REACH-8")]
+    private Step GiveWayOrCountRound(ControllerState s, SetAlarm next)
     {
-        var yielding = new Reach { YieldedEpoch = s.Epoch, IsYielding = true };
-        return Commit(s, new RemoveController(), [new RemoveEntry(MetadataKey.Controller)])
-            .Then(s => StepDown(s, "it reaches too few of the other brokers, so it may be cut off itself"))
-            .Then(s => Done(s with { Reach = yielding }, new SetAlarm(new StandAgain(), HeadStartMs)));
+        var needed = NeededLeaders(s, Silent(s).Except(s.Reach.YieldedFor));
+        var rounds = needed.IsEmpty ? 0 : s.Reach.HelplessRounds + 1;
+        return PatientRounds + rounds < YieldRounds
+            ? CountRound(s).Then(s => Done(s with { Reach = s.Reach with { HelplessRounds = rounds } }, next))
+            : GiveWay(s, new() { YieldedFor = s.Reach.YieldedFor.Union(needed) },
+                $"it can't reach or replace the leaders on brokers {needed}, although their followers reach them");
+    }
+
+    /// <summary>Returns the silent brokers that still lead a partition, or would lead one that has no leader, and that
+    /// a follower of it doesn't report. Apache Kafka's followers report nobody, so they don't count.</summary>
+    private BrokerSet NeededLeaders(ControllerState s, BrokerSet silent)
+    {
+        var needed = BrokerSet.Empty;
+        if (silent.IsEmpty) return needed;
+        var trusting = s with { Doubted = s.Doubted.Except(silent) };
+        foreach (var (id, view) in s.Partitions)
+        {
+            if (view.State is not { } state || s.Topics[id.Topic].Deleting) continue;
+            var leader = state.Leader != BrokerId.None ? state.Leader
+                : ElectLeader(trusting, id, view, state.Isr, state.Elr, state.LastKnown);
+            if (silent.Contains(leader)
+                && view.Replicas.Any(r => s.Reach.Heard.Contains(r) && !IsKafka(s, r) && !Complains(s, r, leader)))
+                needed = needed.Add(leader);
+        }
+        return needed;
     }
 
     private Step OnStandAgain(ControllerState s)
@@ -250,6 +291,7 @@ public partial class Controller
     {
         Refusing = s.Reach.Refusing,
         YieldedEpoch = s.Reach.YieldedEpoch,
+        YieldedFor = s.Reach.YieldedFor,
         Missed = Others(s).Except(s.Reach.Heard).ToImmutableSortedDictionary(broker => broker, _ => 0),
         Complaints = s.Reach.Complaints.RemoveRange(s.Reach.Complaints.Keys.Except(s.Reach.Heard.Add(settings.Me))),
     };

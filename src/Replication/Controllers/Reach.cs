@@ -46,13 +46,20 @@ internal sealed partial record Reach : IFingerprinted
     /// <summary>The number of consecutive probe rounds in which the controller has reached too few brokers.</summary>
     public int LonelyRounds { get; init; }
 
+    /// <summary>The number of consecutive probe rounds in which a partition has needed a silent broker that its
+    /// followers reach.</summary>
+    public int HelplessRounds { get; init; }
+
+    /// <summary>The silent brokers for which this broker has resigned as controller, until they answer it.</summary>
+    public BrokerSet YieldedFor { get; init; } = BrokerSet.Empty;
+
     /// <summary>
     /// The controller epoch in which this broker resigned because it reached too few brokers. Reset to 0 when another
     /// broker answers a probe.
     /// </summary>
     public int YieldedEpoch { get; init; }
 
-    /// <summary>Whether this broker has just resigned as controller, and delays its next candidacy.</summary>
+    /// <summary>Whether this broker has resigned as controller, and is delaying its candidacy.</summary>
     public bool IsYielding { get; init; }
 }
 

@@ -11,7 +11,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>The connection for the controller's requests falls silent, while the broker answers on all others.
+/// <summary>The connection for the controller's requests falls silent or is slow, while the broker answers probes.
 /// </summary>
 [Trait("Rule", "LIMIT-SLOW-3")]
 public sealed class DeadControllerConnectionTests
@@ -19,15 +19,23 @@ public sealed class DeadControllerConnectionTests
     private const int RoundMs = 1000;
 
     [Theory, InlineData(1), InlineData(1000)]
-    public async Task A_request_gets_through_on_a_new_connection_long_before_30_seconds(int partitions)
+    public Task A_request_gets_through_on_a_new_connection_long_before_30_seconds(int partitions) =>
+        DeliverAfterAsync(broker => broker.ForgetLastConnection(), partitions);
+
+    [Theory, Trait("Tier", "Full"), InlineData(1), InlineData(1000)]
+    public Task A_request_gets_through_to_a_broker_that_has_become_slower_than_the_first_timeouts(int partitions) =>
+        DeliverAfterAsync(broker => broker.DelayMs = 2500, partitions);
+
+    private static async Task DeliverAfterAsync(Action<FaultyBroker> fault, int partitions)
     {
         var (network, clock, silent) = (TcpNetwork.Instance, SystemClock.Instance, NullLogger.Instance);
         var memory = new ClientMemory(ClientMemory.DefaultLimit, "queued.max.bytes", clock, silent);
-        var broker = new ForgetfulFirewall();
+        var broker = new FaultyBroker();
         using var server = new KafkaServer(network, broker, 1 << 20, -1, memory, clock, silent);
         var port = server.Listen(new(IPAddress.Loopback, 0)).Port;
         _ = server.RunAsync();
         var (loop, results) = (new LoopScope("the controller"), Channel.CreateUnbounded<Input>());
+        var probed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var links = new BrokerLinks(loop, network, clock, "controller-1", Take, silent) { ProbeRoundMs = RoundMs };
         using (loop.Enter()) links.Add(new(new(2), new(7), 0, new([new("PLAINTEXT", "PLAINTEXT", "127.0.0.1", port)])));
         var request = new StopReplica(new(1), 1, new(7),
@@ -35,7 +43,8 @@ public sealed class DeadControllerConnectionTests
         try
         {
             await DeliverAsync();
-            broker.ForgetLastConnection();
+            await probed.Task;
+            fault(broker);
             await DeliverAsync().WaitAsync(TimeSpan.FromSeconds(20));
         }
         finally
@@ -45,6 +54,7 @@ public sealed class DeadControllerConnectionTests
 
         void Take(Input input)
         {
+            if (input is ProbeAnswered) probed.TrySetResult();
             if (input is Answered or Unanswered) results.Writer.TryWrite(input);
         }
 
@@ -58,15 +68,18 @@ public sealed class DeadControllerConnectionTests
         }
     }
 
-    private sealed class ForgetfulFirewall : IRequestHandler
+    private sealed class FaultyBroker : IRequestHandler
     {
         private long _last = -1, _forgotten = -1;
+
+        public int DelayMs { get; set; }
 
         public void ForgetLastConnection() => Volatile.Write(ref _forgotten, Volatile.Read(ref _last));
 
         public async ValueTask<Message?> Handle(Api api, Message request, Caller caller)
         {
             if (caller.Connection == Volatile.Read(ref _forgotten)) await Task.Delay(Timeout.Infinite, caller.Closed);
+            if (request is not ApiVersionsRequest { ClientSoftwareName: BrokerProbe.Name }) await Task.Delay(DelayMs);
             if (request is ApiVersionsRequest)
                 return ApiVersionsAnswer.To(new(), 0, Reference.Replication.Admission.FinalizedFeatures.None);
             Volatile.Write(ref _last, caller.Connection);

@@ -24,6 +24,26 @@ public class BrokerGraphTests
         }
     }
 
+    /// <summary>The first graph can leave broker 1 alone in the ISR, and the second can make broker 3 the controller.
+    /// </summary>
+    [Fact, Trait("Rule", "CTRL-REACH-8"), Trait("Tier", "Full")]
+    public void A_partition_serves_although_its_only_ISR_member_refuses_the_controller()
+    {
+        var setup = new TimedClusterSetup(Outage.Cuts) { MinInSync = 1, Faults = 2, OnlyLosesLeader = true };
+        var start = TimedCluster.Start(new(setup, Rules.Correct, [], seed: 0) { Narrates = false, Reduced = false }, 0);
+        var random = new Random(1);
+        for (var run = 0; run < 30; run++)
+            Assert.Null(Run(Cut(Cut(start, "2–ensemble"), "1–3 (refused)"), random));
+
+        TimedCluster Cut(TimedCluster world, string links)
+        {
+            while (!world.Offer().Any(IsCut)) world = world.After(AnyMove(world))!;
+            return world.After(world.Offer().First(move => IsCut(move) && $"{new BrokerGraph(move.Other)}" == links))!;
+        }
+
+        Move AnyMove(TimedCluster world) => world.Offer().MinBy(_ => random.Next());
+    }
+
     private static bool IsCut(Move move) => TimedCluster.Kinds[move.Kind] == "!fault";
 
     private static Broken? Run(TimedCluster world, Random random)

@@ -133,7 +133,8 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         try
         {
             if (ProbeRoundMs > 0 && timeoutMs > 3L * ProbeRoundMs) await DropIfDeadAsync(link).ConfigureAwait(false);
-            result = await WithTimeout(SendOver(link, request), link, timeoutMs).ConfigureAwait(false);
+            var connection = await ConnectAsync(link).ConfigureAwait(false);
+            result = await WithTimeout(SendOver(connection, link, request), link, timeoutMs).ConfigureAwait(false);
             link.FailsSinceMs = null;
             link.LongerTimeoutsMs.Remove(request.GetType());
         }
@@ -199,9 +200,8 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
                 + "If it runs, correct its advertised.listeners", link.Broker.Id, link.Endpoint, e.Message);
     }
 
-    private async Task<Input> SendOver(Link link, ControllerRequest request)
+    private static async Task<Input> SendOver(KafkaConnection connection, Link link, ControllerRequest request)
     {
-        var connection = await ConnectAsync(link).ConfigureAwait(false);
         switch (request)
         {
             case LeaderAndIsr order:
@@ -225,15 +225,23 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         }
     }
 
+    /// <summary>A broker that answers probes is only slow, so each timeout doubles its time to connect.</summary>
     private async Task<KafkaConnection> ConnectAsync(Link link)
     {
         if (link.Connection is { IsBroken: false } connection) return connection;
         using var giveUp = new CancellationTokenSource();
         var endpoint = link.Endpoint;
+        var timeoutMs = link.Probe.IsAnswered ? link.NextConnectMs : ConnectMs;
+        link.NextConnectMs = ConnectMs;
         var connecting = DialAsync(endpoint, giveUp.Token, () => Interlocked.Increment(ref _correlation));
         try
         {
-            connection = await WithTimeout(connecting, link, ConnectMs).ConfigureAwait(false);
+            connection = await WithTimeout(connecting, link, timeoutMs).ConfigureAwait(false);
+        }
+        catch (IOException e) when (e.InnerException is TimeoutException)
+        {
+            link.NextConnectMs = Math.Min(2 * timeoutMs, ResponseTimeoutMs);
+            throw;
         }
         catch (OperationCanceledException e)
         {
@@ -275,8 +283,9 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         public Endpoint Endpoint => endpoint;
         public BrokerProbe Probe { get; set; } = null!;
 
-        // These three properties need no lock, because at most one request is in flight.
+        // These four properties need no lock, because at most one request is in flight.
         public long? FailsSinceMs { get; set; }
+        public int NextConnectMs { get; set; } = ConnectMs;
         public Dictionary<Type, int> LongerTimeoutsMs { get; } = [];
         public HashSet<string> Reported { get; } = [];
 

@@ -36,6 +36,7 @@ public sealed class BrokerProbe : IDisposable
     private readonly CancellationTokenSource _ended = new();
     private volatile TaskCompletionSource? _hurried;
     private volatile ApiVersionsResponse? _answer;
+    private volatile KafkaConnection? _answeredOn;
 
     /// <param name="connect">Connects to the broker.</param>
     /// <param name="refused">Called each time the other machine refuses a connection.</param>
@@ -63,6 +64,9 @@ public sealed class BrokerProbe : IDisposable
 
     /// <summary>The response to the latest heartbeat, which names the other broker's features.</summary>
     internal ApiVersionsResponse? Answer => _answer;
+
+    /// <summary>Whether the connection of the latest response is still open, so no heartbeat has timed out.</summary>
+    internal bool IsAnswered => _answeredOn is { IsBroken: false };
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();
@@ -139,6 +143,7 @@ public sealed class BrokerProbe : IDisposable
         });
         var probe = new ApiVersionsRequest { ClientSoftwareName = Name, ClientSoftwareVersion = "1" };
         var answer = _answer = await connection.Send(Apis.ApiVersions, probe).ConfigureAwait(false);
+        _answeredOn = connection;
         return BrokerSet.Of(answer.UnreachedLeaders.Select(leader => new BrokerId(leader)));
     }
 }

@@ -228,6 +228,60 @@ public class ControllerReachTests
         Assert.Equal((Two, isr), (State.Leader, $"{State.Isr}"));
     }
 
+    [Fact, Trait("Rule", "CTRL-REACH-8")]
+    public void A_controller_resigns_after_eight_rounds_if_only_a_follower_reaches_an_irreplaceable_leader()
+    {
+        _cluster = WithTopic(minInSync: 3);
+        Rounds(7, Two);
+        Assert.Equal(One, _cluster.Active.Id);
+
+        Rounds(1, Two);
+        Assert.NotEqual(One, _cluster.Active.Id);
+    }
+
+    [Theory, Trait("Rule", "CTRL-REACH-8"), InlineData(new[] { 3, 2, 1 }, true), InlineData(new[] { 3, 1 }, false)]
+    public void A_controller_stays_if_no_follower_is_known_to_reach_the_silent_leader(int[] replicas, bool complains)
+    {
+        _cluster = WithTopic(minInSync: 1, replicas);
+        _cluster.SetIsr([3]);
+        _complainers = complains ? [Two] : [];
+        Rounds(20, One, Two);
+        Assert.Equal((One, 1), (_cluster.Active.Id, _cluster.Active.State.Epoch));
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-8")]
+    public void A_controller_resigns_for_the_same_leader_again_only_after_that_has_answered()
+    {
+        _cluster = WithTopic(minInSync: 3);
+        _cluster.Nodes[Two].IsPaused = _cluster.Nodes[Three].IsPaused = true;
+        Rounds(8, Two);
+        Give(One, new AlarmFired(new StandAgain()));
+        Rounds(20, Two);
+        Assert.Equal((One, 2), (_cluster.Active.Id, _cluster.Active.State.Epoch));
+
+        Rounds(1, Two, Three);
+        Rounds(8, Two);
+        Assert.False(_cluster.Nodes[One].State.IsController);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-8")]
+    public void A_broker_that_has_resigned_for_a_leader_stands_last_in_later_elections()
+    {
+        _cluster = WithTopic(minInSync: 3);
+        Rounds(8, Two);
+        Give(One, new AlarmFired(new StandAgain()));
+        foreach (var broker in (BrokerId[])[Two, Three])
+        {
+            Assert.Equal(broker, _cluster.Active.Id);
+            _cluster.Kill(broker);
+            _cluster.EndSession(broker);
+            _cluster.Run();
+        }
+
+        Give(One, new AlarmFired(Assert.Single(_cluster.Nodes[One].Host.Alarms.OfType<StandAgain>())));
+        Assert.Equal(One, _cluster.Active.Id);
+    }
+
     private BrokerId LeaderAfterRebalancing()
     {
         Give(One, new AlarmFired(new RebalanceLeaders()));
