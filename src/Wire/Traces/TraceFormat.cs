@@ -40,7 +40,7 @@ internal static class TraceFormat
         "service" => format >= 6,
         "replica" => format >= 5,
         "coordinator" => format >= 11,
-        "controller" => format >= 7,
+        "controller" => format >= 11,
         "registrar" => format >= 4,
         _ => true,
     };
