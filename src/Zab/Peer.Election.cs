@@ -59,8 +59,8 @@ public partial class Peer
         return new(voting, NotifyAll(voting));
     }
 
-    /// <summary>A server keeps each peer's last notification. If it has a leader, it tells that to a peer that has
-    /// none, unless the notification shows that its leader has failed.</summary>
+    /// <summary>A server keeps each peer's last notification. If it has a leader, that matters only if it shows
+    /// that this leader has failed.</summary>
     [Rule("ZAB-ELECT-4"), Rule("ZAB-ELECT-6"), Rule("ZAB-ELECT-9")]
     protected virtual Step OnNotification(NodeState s, NodeId from, Notification m)
     {
@@ -69,7 +69,7 @@ public partial class Peer
             return Decide(informed).Then(n => EchoRound(n, m, s.Ballots.GetValueOrDefault(from)));
         if (IsLeader(s, from) && m.Standing != Standing.Leading) return Leave(informed, "the leader no longer leads");
         if (s.Leading is not null && !IsSupported(informed)) return Leave(informed, "no quorum supports the leader");
-        return NameLeader(informed, from, m);
+        return RepeatLeader(s, from, m) with { State = informed };
     }
 
     private protected static NodeState WithBallot(NodeState s, NodeId from, Notification m) => s with
@@ -77,9 +77,6 @@ public partial class Peer
         Ballots = s.Ballots.SetItem(from, m),
         UnansweredVotes = from == s.Vote.Candidate ? 0 : s.UnansweredVotes,
     };
-
-    private Step NameLeader(NodeState s, NodeId to, Notification question) =>
-        new(s, HasNoLeader(question) ? [new Send(to, InRoundOf(question, BallotOf(s)))] : []);
 
     /// <summary>Runs whenever a server without a leader has learned something. The server joins a leader if it knows
     /// one, and otherwise votes anew.</summary>

@@ -17,14 +17,13 @@ public partial class Peer
     [Rule("ZAB-OBS-2")]
     private Step OnVoteOrQuestion(NodeState s, NodeId from, Notification m) =>
         s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from)
-            ? OnObserverAsks(WithBallot(s, from, m), from, m)
+            ? OnObserverAsks(s, from, m).Then(n => new(WithBallot(n, from, m), []))
             : OnNotification(s, from, m);
 
-    /// <summary>A notification from an observer isn't a vote. It only asks who the leader is, and a server that knows
-    /// the leader answers.</summary>
+    /// <summary>A notification from an observer isn't a vote. It only asks who the leader is.</summary>
     [Rule("ZAB-OBS-2")]
     protected virtual Step OnObserverAsks(NodeState s, NodeId from, Notification m) =>
-        s.Phase != Phase.Election ? NameLeader(s, from, m) : Ignore(s, "an observer has no vote");
+        s.Phase != Phase.Election ? RepeatLeader(s, from, m) : Ignore(s, "an observer has no vote");
 
     /// <summary>An observer's CEPOCH is handled like a follower's. It may have promised a failed epoch while it was a
     /// voter, and could otherwise never join.</summary>

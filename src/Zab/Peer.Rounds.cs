@@ -18,9 +18,16 @@ public partial class Peer
         return new(later, round > s.Round || m.Round > earlier?.Round ? NotifyAll(later) : []);
     }
 
+    /// <summary>A server has told its peers who leads. It says so again, in the peer's round, to one that seems to have
+    /// forgotten it: one that begins a round, or has to repeat its vote.</summary>
     [Rule("ZAB-ELECT-3")]
-    private static Notification InRoundOf(Notification question, Notification answer) =>
-        answer with { Round = question.Round };
+    private Step RepeatLeader(NodeState s, NodeId peer, Notification m)
+    {
+        var earlier = s.Ballots.GetValueOrDefault(peer);
+        var hasForgotten = HasNoLeader(m)
+            && (m.Round != (earlier?.Round ?? s.Round) || (m.Vote, m.Standing) == (earlier?.Vote, earlier?.Standing));
+        return new(s, hasForgotten ? [new Send(peer, BallotOf(s) with { Round = m.Round })] : []);
+    }
 
     [Obsolete(NoRounds)]
     protected virtual bool CountsInRound(NodeState s, Notification ballot) => ballot.Round == s.Round;

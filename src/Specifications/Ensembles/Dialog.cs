@@ -38,6 +38,8 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
 
     public Notification? Heard { get; private init; }
 
+    public Notification? HeardBefore { get; private init; }
+
     /// <summary>Whether the leader has asked for the follower's history, so that history now flows the other way.
     /// </summary>
     public bool IsReversed { get; private init; }
@@ -73,7 +75,7 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
 
     public Dialog After(Message message, bool isSent) => message switch
     {
-        Notification m => isSent ? this with { Said = m } : this with { Heard = m },
+        Notification m => isSent ? this with { Said = m } : this with { Heard = m, HeardBefore = Heard },
         CEpoch m => this with { Turn = 1, Follows = isSent, HasVote = m.HasVote, Accepted = m.AcceptedEpoch },
         NewEpoch m => this with { Turn = 2, Epoch = m.Epoch },
         AckEpoch m when Turn == 3 => this with { IsReversed = true, Report = isSent ? Report : m },

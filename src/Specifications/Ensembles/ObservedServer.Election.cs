@@ -67,7 +67,10 @@ internal sealed partial class ObservedServer
 
         var isOverrated = heard.Vote.Candidate == Self && RankOf(heard.Vote).CompareTo(RankOf(OwnVote)) > 0;
         var round = Links[from].Said!.Round;
-        Require(Spreads, State.Leader is not null ? Sent.Any(sent => sent.To == from) && round == heard.Round
+        var asksAgain = Links[from].HeardBefore is { } last
+            && (last.Round != heard.Round || (last.Vote, last.Standing) == (heard.Vote, heard.Standing));
+        Require(Spreads, State.Leader is not null
+            ? !asksAgain || (Sent.Any(sent => sent.To == from) && round == heard.Round)
             : (Stands, heard.Standing) != (Standing.Looking, Standing.Looking)
                 || round >= heard.Round + (isOverrated ? 1 : 0));
     }

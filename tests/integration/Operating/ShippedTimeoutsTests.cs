@@ -48,7 +48,8 @@ public sealed class ShippedTimeoutsTests : IDisposable
     [Theory, InlineData(true), InlineData(false)]
     public void The_local_cluster_is_covered(bool isPatient)
     {
-        var cluster = LocalCluster.Prepare(_folder.Path, 1000, 2000, new ClusterOptions { IsPatient = isPatient });
+        var options = new ClusterOptions(false, false) { IsPatient = isPatient };
+        var cluster = LocalCluster.Prepare(_folder.Path, 1000, 2000, options);
         Assert.True(IsCovered(With(File.ReadLines(cluster.Ensemble.First().Configuration))));
     }
 
