@@ -7,6 +7,10 @@ public sealed record Picture(ImmutableArray<NodePicture> Nodes, ImmutableArray<M
 {
     /// <summary>A sentence about the simulation as a whole. For example, it may give the current time.</summary>
     public string? Caption { get; init; }
+
+    /// <summary>The links that a reader can cut one by one, with the lower node first. Only the web page draws
+    /// them.</summary>
+    public ImmutableArray<(int A, int B, bool IsCut)> Links { get; init; } = [];
 }
 
 /// <summary>The data that is needed to draw one server or client.</summary>

@@ -48,7 +48,8 @@ public sealed partial class Player
         foreach (var move in moves)
         {
             done++;
-            if (!recording.Replay(move))
+            // In the run of another release, a click may have come after a longer silence than there is in this one.
+            if (!recording.Replay(move) && !recording.Replay(move with { Detail = 0 }))
                 throw new InvalidDataException($"the run's past differs from the shared one at its step {done}");
             if (sinceRest.ElapsedMilliseconds < 200) continue;
             progress(100 * done / count);

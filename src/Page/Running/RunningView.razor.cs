@@ -35,6 +35,7 @@ public sealed partial class RunningView
     private string About => Recording.World switch
     {
         Recording.Zab => "Three servers elect a leader and commit writes with ZAB, ZooKeeper's protocol.",
+        Recording.FiveServers => "Five servers elect a leader, by ZooKeeper's rule or by ours.",
         Recording.Partition => "Three Kafka brokers copy one log, and a controller picks their leader.",
         Recording.Group => "Three Kafka consumers share six partitions, and a coordinator keeps track.",
         Recording.TwoGroups => "Two groups read four partitions: a classic one, and one of the consumer protocol.",
@@ -44,7 +45,7 @@ public sealed partial class RunningView
 
     private string Victim => Recording.World switch
     {
-        Recording.Zab => "a server",
+        Recording.Zab or Recording.FiveServers => "a server",
         Recording.Partition => "a broker",
         Recording.Group or Recording.TwoGroups => "a member",
         Recording.Transactions => "the producer",
@@ -61,14 +62,14 @@ public sealed partial class RunningView
         }
     }
 
-    private bool HasLeader => Recording.World is Recording.Zab or Recording.Partition;
+    private bool HasLeader => Recording.World is Recording.Zab or Recording.FiveServers or Recording.Partition;
 
     private string TargetName =>
         HasLeader && (Target == 0 || _picture.Nodes[Target - 1].Role == NodeRole.Leader) ? "the leader" : Victim;
 
     private int FirstDown => FirstNode(node => node.Role == NodeRole.Down);
 
-    private bool IsCut => FirstNode(node => node.Side != 0) > 0;
+    private bool IsCut => FirstNode(node => node.Side != 0) > 0 || _picture.Links.Any(link => link.IsCut);
 
     public static string AddressOf(string world) => world == Recording.Zab ? "#play" : $"#run?world={world}";
 

@@ -30,6 +30,9 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
     /// <summary>Names a <see cref="Deed.Read"/>, or is null if nobody reads in this cluster.</summary>
     protected virtual string? ReadText => null;
 
+    /// <summary>Names a <see cref="Deed.SwitchElection"/>, or is null if this cluster has no such choice.</summary>
+    protected virtual string? SwitchText => null;
+
     public Picture Draw() => Draw(Now);
 
     /// <summary>Draws the cluster at a time before its next move. Only sessions and timeouts change meanwhile.
@@ -47,6 +50,7 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
         return new(nodes.MoveToImmutable(), [.. inFlight])
         {
             Caption = string.Create(CultureInfo.InvariantCulture, $"{atMs / 1000} s · {Caption}"),
+            Links = [.. Links.Select(link => (link.A, link.B, _cutLinks.Contains(link)))],
         };
     }
 
@@ -58,7 +62,8 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
         [
             Deed.Wait.At(), Deed.Write.At(), Deed.Heal.At(), .. nodes.Select(node => Deed.Restart.At(node)),
             Deed.Read.At(), .. nodes.Select(node => Deed.Kill.At(node)), .. nodes.Select(node => Deed.CutOff.At(node)),
-            .. links.Distinct(),
+            .. links.Distinct(), Deed.SwitchElection.At(),
+            .. Links.Select(link => (_cutLinks.Contains(link) ? Deed.MendLink : Deed.CutLink).Between(link.A, link.B)),
         ];
         return moves.Where(Allows);
     }
@@ -77,6 +82,9 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
             Deed.Heal => new(ChoiceKind.Act, 0, "The network heals"),
             Deed.Drop => new(ChoiceKind.Drop, node, $"{Link()} are lost", from),
             Deed.Delay => new(ChoiceKind.OtherFault, node, $"{Link()} take a second longer", from),
+            Deed.CutLink => new(ChoiceKind.OtherFault, node, $"{NameOfLink(node, from)} is cut"),
+            Deed.MendLink => new(ChoiceKind.Act, node, $"{NameOfLink(node, from)} is mended"),
+            Deed.SwitchElection => new(ChoiceKind.Act, 0, SwitchText!),
             _ => new(ChoiceKind.Act, 0, "The client stops acting by itself"),
         };
 
@@ -142,7 +150,10 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
             Deed.Kill => MayFail(node) && IsUp(node),
             Deed.Restart => !IsUp(node),
             Deed.CutOff => MayFail(node) && !IsCutOff(node),
-            Deed.Heal => _troubles.Any(trouble => trouble.Kind == MarkKind.CutOff),
+            Deed.Heal => !_cutLinks.IsEmpty || _troubles.Any(trouble => trouble.Kind == MarkKind.CutOff),
+            Deed.CutLink => Links.Contains((node, from)) && !_cutLinks.Contains((node, from)),
+            Deed.MendLink => _cutLinks.Contains((node, from)),
+            Deed.SwitchElection => SwitchText is not null && Enumerable.Range(1, Nodes).Any(IsUp),
             Deed.Drop or Deed.Delay => _agenda.Any(due => due.Node == node && due.Message?.From == from),
             _ => false,
         };
@@ -171,6 +182,12 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
             case Deed.Drop: Lose(from, node); break;
             case Deed.Delay: Delay(from, node); break;
             case Deed.Restart: Restart(node, $"{Words.Capital(NameOf(node))} starts again."); break;
+            case Deed.SwitchElection: SwitchElection(); break;
+            case Deed.MendLink: Mend(node, from); break;
+            case Deed.CutLink:
+                _cutLinks = _cutLinks.Add((node, from));
+                Note(node, $"is cut from {from}", MarkKind.Fault, $"{NameOfLink(node, from)} is cut.");
+                break;
             case Deed.CutOff:
                 Begin(MarkKind.CutOff, node);
                 Note(node, "is cut off", MarkKind.Fault,
@@ -180,9 +197,18 @@ internal abstract partial class ClockedCluster : IPlayable<ClockedCluster>
                 foreach (var cut in _troubles.Where(trouble => trouble.Kind == MarkKind.CutOff))
                     Note(cut.Node, "is reachable", MarkKind.Change, $"The network reaches {NameOf(cut.Node)} again.");
                 End(trouble => trouble.Kind == MarkKind.CutOff);
+                foreach (var (a, b) in _cutLinks) Mend(a, b);
                 break;
         }
     }
+
+    private void Mend(int a, int b)
+    {
+        _cutLinks = _cutLinks.Remove((a, b));
+        Note(a, $"is linked to {b}", MarkKind.Change, $"{NameOfLink(a, b)} is mended.");
+    }
+
+    private string NameOfLink(int a, int b) => $"The link between {NameOf(a)} and {NameOf(b)}";
 
     private void Delay(int from, int to)
     {

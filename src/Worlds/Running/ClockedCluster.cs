@@ -18,6 +18,7 @@ internal abstract partial class ClockedCluster
     /// <summary>The stretches that still last: who is down, and who is cut off.</summary>
     private ImmutableArray<Mark> _troubles = [];
 
+    private ImmutableArray<(int A, int B)> _cutLinks = [];
     private List<Mark> _marks = [];
     private long _lastMark;
 
@@ -32,6 +33,9 @@ internal abstract partial class ClockedCluster
     public Broken? Broken { get; private set; }
 
     public abstract int Nodes { get; }
+
+    /// <summary>The links that a reader may cut, with the lower node first.</summary>
+    protected ImmutableArray<(int A, int B)> Links { get; init; } = [];
 
     public abstract string NameOf(int node);
 
@@ -49,6 +53,8 @@ internal abstract partial class ClockedCluster
 
     protected virtual void Read() { }
 
+    protected virtual void SwitchElection() { }
+
     /// <summary>Called while the node can still send, because its machine closes its connections.</summary>
     protected abstract void OnKilled(int node);
 
@@ -61,7 +67,8 @@ internal abstract partial class ClockedCluster
     /// <summary>Called after each event, for work that depends only on the state.</summary>
     protected virtual void Settle() { }
 
-    protected bool Reaches(int from, int to) => IsUp(from) && IsUp(to) && !IsCutOff(from) && !IsCutOff(to);
+    protected bool Reaches(int from, int to) => IsUp(from) && IsUp(to) && !IsCutOff(from) && !IsCutOff(to)
+        && !_cutLinks.Contains((Math.Min(from, to), Math.Max(from, to)));
 
     /// <summary>A message takes longer the farther it goes in the diagram, so that arrows fan out.</summary>
     protected static int TravelMs(int from, int to) => 170 + 70 * Math.Abs(from - to);

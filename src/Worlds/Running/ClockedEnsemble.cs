@@ -5,42 +5,48 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Running;
 
-/// <summary>Three ZAB servers, and a client that hands its writes to the newest leader.</summary>
+/// <summary>Up to five ZAB servers, and a client that hands its writes to the newest leader.</summary>
 /// <remarks>As with TCP, a link that has lost a message delivers no later ones. Its servers open a new link once they
 /// reach each other.</remarks>
 internal sealed class ClockedEnsemble : ClockedCluster
 {
-    private const int Servers = 3, Kept = 8, EntriesShown = 4, MostWaiting = 3, DialMs = 500;
+    private const int Kept = 8, EntriesShown = 4, MostWaiting = 3, DialMs = 500, SyncLimitMs = 2600;
 
-    private static readonly ImmutableSortedSet<NodeId> Members = [new(1), new(2), new(3)];
+    private ImmutableArray<Peer> _cores;
+    private ImmutableArray<NodeState> _states;
+    private ImmutableArray<PeerNode> _hosts;
 
-    private static readonly Peer[] Cores = [.. Members.Select(id => new Peer(new(id, Members)
-    {
-        RetainedTransactions = Kept,
-        MaxUnansweredVotes = AlarmTimes.MaxUnansweredVotesFor(alarm => MsOf(alarm)),
-    }))];
-
-    private ImmutableArray<NodeState> _states = [.. Members.Select(_ => Peer.Recover(Durable.New))];
-    private ImmutableArray<PeerNode> _hosts = [.. Members.Select(_ => PeerNode.On(Durable.New))];
-
-    /// <summary>The open links. The link between servers a and b has bit a + b.</summary>
+    /// <summary>The open links, each with the bit of <see cref="LinkOf"/>.</summary>
     private int _links;
 
     private int _waiting;
     private Zxid _committed;
 
-    public ClockedEnsemble() : base(firstWriteMs: 1450)
+    public ClockedEnsemble(int servers, bool? electsAsZooKeeper = null) : base(firstWriteMs: 1450)
     {
-        for (var node = 1; node <= Servers; node++) Take(node, new Started());
-        foreach (var (a, b) in Pairs) Connect(a, b);
+        (Nodes, ElectsAsZooKeeper) = (servers, electsAsZooKeeper);
+        Links = [.. Servers.SelectMany(a => Servers.Skip(a).Select(b => (a, b)))];
+        _cores = [.. Servers.Select(NewCore)];
+        _states = [.. Servers.Select(_ => Peer.Recover(Durable.New))];
+        _hosts = [.. Servers.Select(_ => PeerNode.On(Durable.New))];
+        foreach (var node in Servers) Take(node, new Started());
+        foreach (var (a, b) in Links) Connect(a, b);
     }
 
-    public override int Nodes => Servers;
+    public override int Nodes { get; }
 
-    protected override string Caption => (_committed == Zxid.Zero ? "Nothing is committed yet."
-        : $"Committed up to {_committed}.") + (_waiting > 0 ? " The client waits for a leader." : "");
+    /// <summary>Null if the servers elect by our rules, and a reader can't switch that.</summary>
+    public bool? ElectsAsZooKeeper { get; private set; }
 
-    private static (int A, int B)[] Pairs { get; } = [(1, 2), (1, 3), (2, 3)];
+    protected override string Caption =>
+        ElectsAsZooKeeper switch { true => "ZooKeeper's election · ", false => "Our election · ", null => "" }
+        + (_committed == Zxid.Zero ? "Nothing is committed yet." : $"Committed up to {_committed}.")
+        + (_waiting > 0 ? " The client waits for a leader." : "");
+
+    protected override string? SwitchText => ElectsAsZooKeeper is { } isZooKeepers
+        ? $"The servers restart with {(isZooKeepers ? "our" : "ZooKeeper's")} election" : null;
+
+    private IEnumerable<int> Servers => Enumerable.Range(1, Nodes);
 
     public override string NameOf(int node) => $"server {node}";
 
@@ -48,8 +54,21 @@ internal sealed class ClockedEnsemble : ClockedCluster
 
     protected override void Write() => _waiting = Math.Min(_waiting + 1, MostWaiting);
 
+    protected override void SwitchElection()
+    {
+        var news = $"{SwitchText}.";
+        (ElectsAsZooKeeper, _links) = (!ElectsAsZooKeeper, 0);
+        _cores = [.. Servers.Select(NewCore)];
+        foreach (var node in Servers.Where(IsUp))
+        {
+            Lose(0, node);
+            Restart(node, news);
+        }
+    }
+
     protected override void Handle(int node, int from, object what)
     {
+        if (from > 0) CancelTimer(node, new Silence(from));
         switch (what)
         {
             case Message message: Take(node, new Received(new(from), message)); break;
@@ -57,13 +76,18 @@ internal sealed class ClockedEnsemble : ClockedCluster
             case Input input: Take(node, input); break;
             case Sync: FinishWrites(node); break;
             case Dial dial when Reaches(node, dial.To): Connect(node, dial.To); break;
+            case Silence(var peer):
+                Note(node, $"closes link to {peer}", news: $"Server {node} closes its silent link to server {peer}.");
+                _links &= ~LinkOf(node, peer);
+                Take(node, new Disconnected(new(peer)));
+                break;
         }
     }
 
     protected override void OnKilled(int node)
     {
         foreach (var peer in _states[node - 1].Connected) Close(node, peer.Value);
-        foreach (var peer in Members.Remove(new(node))) _links &= ~LinkOf(node, peer.Value);
+        foreach (var peer in Servers) _links &= ~LinkOf(node, peer);
     }
 
     protected override void OnRestarted(int node)
@@ -77,11 +101,15 @@ internal sealed class ClockedEnsemble : ClockedCluster
 
     protected override void Settle()
     {
-        foreach (var (a, b) in Pairs)
-            if ((_links & LinkOf(a, b)) == 0 && Reaches(a, b) && DueMs(a, new Dial(b)) is null)
-                SetTimer(a, new Dial(b), DialMs);
+        foreach (var (a, b) in Links)
+        {
+            var (isOpen, reaches) = ((_links & LinkOf(a, b)) != 0, Reaches(a, b));
+            if (!isOpen && reaches && DueMs(a, new Dial(b)) is null) SetTimer(a, new Dial(b), DialMs);
+            WatchLink(a, b, works: isOpen && reaches);
+            WatchLink(b, a, works: isOpen && reaches);
+        }
         if (_waiting == 0) return;
-        var leader = Enumerable.Range(1, Servers).Where(node => IsUp(node) && _states[node - 1].IsEstablished)
+        var leader = Servers.Where(node => IsUp(node) && _states[node - 1].IsEstablished)
             .OrderBy(node => _states[node - 1].Epoch).LastOrDefault();
         for (; leader > 0 && _waiting > 0; _waiting--) Take(leader, new Proposed(Payload.Empty));
     }
@@ -113,6 +141,9 @@ internal sealed class ClockedEnsemble : ClockedCluster
         const string Joins = "If discovery or synchronization takes this long, the server gives up and votes again "
             + "(initLimit).";
         var state = _states[node - 1];
+        if (state.IsEstablished && Servers.Min(peer => DueMs(node, new Silence(peer))) is { } closes)
+            return new("link timeout", Left(closes, atMs, SyncLimitMs),
+                "When the bar is empty, the leader closes a silent link (syncLimit). Without a quorum, it steps down.");
         var (alarm, name, meaning) = state switch
         {
             { IsEstablished: true } => (Alarm.QuorumCheck, "quorum check",
@@ -126,16 +157,36 @@ internal sealed class ClockedEnsemble : ClockedCluster
         return DueMs(node, alarm) is { } due ? new(name, Left(due, atMs, MsOf(alarm)), meaning) : null;
     }
 
-    private static int LinkOf(int a, int b) => 1 << (a + b);
+    private int LinkOf(int a, int b) => 1 << (Nodes * Math.Min(a, b) + Math.Max(a, b));
 
-    /// <summary>The times are in proportion to the slow network, not to those in a <c>zoo.cfg</c>.</summary>
+    /// <summary>The times are in proportion to the slow network, not to those in a <c>zoo.cfg</c>. A candidate's
+    /// wait must outlast a round trip, or else a backoff would end before any peer could answer.</summary>
     private static int MsOf(Alarm alarm) => alarm switch
     {
-        Alarm.ElectionSettles => 150,
+        Alarm.ElectionSettles => 1000,
         Alarm.Heartbeat or Alarm.ElectionResend => 1500,
-        Alarm.QuorumCheck or Alarm.LeaderSilent => 2600,
+        Alarm.QuorumCheck or Alarm.LeaderSilent => SyncLimitMs,
         _ => 4000,
     };
+
+    private Peer NewCore(int node)
+    {
+        var settings = new PeerSettings(new(node), [.. Servers.Select(id => new NodeId(id))])
+        {
+            RetainedTransactions = Kept,
+            MaxUnansweredVotes = AlarmTimes.MaxUnansweredVotesFor(alarm => MsOf(alarm)),
+        };
+        return ElectsAsZooKeeper is true ? new FastLeaderElection(settings) : new Peer(settings);
+    }
+
+    /// <summary>Like the real host, a server closes a link that stays silent (ZAB-LINK-2). Otherwise it would remain a
+    /// candidate without reaching a quorum. The bytes that keep an idle link alive aren't drawn.</summary>
+    private void WatchLink(int node, int peer, bool works)
+    {
+        var silence = new Silence(peer);
+        if (works || !IsUp(node) || !_states[node - 1].Connected.Contains(new(peer))) CancelTimer(node, silence);
+        else if (DueMs(node, silence) is null) SetTimer(node, silence, SyncLimitMs);
+    }
 
     private void Connect(int a, int b)
     {
@@ -176,7 +227,7 @@ internal sealed class ClockedEnsemble : ClockedCluster
     private void Take(int node, Input input)
     {
         var before = _states[node - 1];
-        var step = Cores[node - 1].Take(before, input);
+        var step = _cores[node - 1].Take(before, input);
         _states = _states.SetItem(node - 1, step.State);
         Check(NodeState.StepInvariants, (before, step.State), node);
         Narrate(node, input, before, step.State);
@@ -193,10 +244,15 @@ internal sealed class ClockedEnsemble : ClockedCluster
 
     private void Narrate(int node, Input input, NodeState before, NodeState after)
     {
-        if (before.IsEstablished && !after.IsEstablished)
-            Note(node, "steps down", MarkKind.Change, $"Server {node} hears no quorum, so it stops leading.");
+        if (before.Leading is not null && after.Leading is null)
+            Note(node, "steps down", MarkKind.Change, input is Received { Message: not Notification }
+                ? $"Server {node} was behind a follower, so it needs a new election."
+                : $"Server {node} hears no quorum, so it stops leading.");
+        if (before.Leading?.CatchUp is null && after.Leading?.CatchUp is not null)
+            Note(node, "catches up", MarkKind.Change, $"Server {node} copies the newer history of a follower.");
         if (before.Following is not null && after.Following is null)
             Note(node, "leaves its leader", MarkKind.Change, $"Server {node} has lost its leader, and votes again.");
+        if (input is Connected && before.Vote.IsBlank && !after.Vote.IsBlank) Note(node, "reaches a quorum");
         if (before.Leading is null && after.Leading is not null)
             Note(node, "is elected", MarkKind.Change, $"A quorum votes for server {node}.");
         if (!before.IsEstablished && after.IsEstablished)
@@ -221,4 +277,7 @@ internal sealed class ClockedEnsemble : ClockedCluster
 
     /// <summary>The timer for a new link.</summary>
     private sealed record Dial(int To);
+
+    /// <summary>The timer that closes a silent link.</summary>
+    private sealed record Silence(int Peer);
 }

@@ -11,7 +11,8 @@ namespace Reference.Worlds.Running;
 public sealed class Recording
 {
     public const string Zab = "running-zab", Partition = "running-partition", Group = "running-group",
-        Sessions = "running-sessions", Transactions = "running-transactions", TwoGroups = "running-two-groups";
+        Sessions = "running-sessions", Transactions = "running-transactions", TwoGroups = "running-two-groups",
+        FiveServers = "running-five-servers";
 
     /// <summary>How far the diagram reaches back, in milliseconds.</summary>
     public const int PastMs = 12_000;
@@ -29,7 +30,7 @@ public sealed class Recording
     public Recording(string world)
     {
         World = world;
-        _cluster = world == Zab ? new ClockedEnsemble() : OtherCluster(world);
+        _cluster = world == Zab ? new ClockedEnsemble(servers: 3) : OtherCluster(world);
         Collect(_cluster.Marks);
     }
 
@@ -54,6 +55,9 @@ public sealed class Recording
 
     public Broken? Broken => _cluster.Broken;
 
+    /// <summary>Null unless the cluster allows a <see cref="Deed.SwitchElection"/>.</summary>
+    public bool? ElectsAsZooKeeper => (_cluster as ClockedEnsemble)?.ElectsAsZooKeeper;
+
     /// <summary>The moves before those of <see cref="Recent"/>, such as <c>0x57_2.1.0.80_0x9</c>. An <c>x</c> repeats a
     /// move.</summary>
     public string Past => _older.Aggregate(new StringBuilder(), (text, run) => text
@@ -63,7 +67,7 @@ public sealed class Recording
     private ClockedCluster Next => _next ??= _cluster.Play(Deed.Wait.At())!;
 
     public static bool Runs(string world) =>
-        world is Zab or Partition or Group or TwoGroups or Sessions or Transactions;
+        world is Zab or FiveServers or Partition or Group or TwoGroups or Sessions or Transactions;
 
     /// <summary>Reads the moves of <see cref="Past"/> one by one, because there may be very many.</summary>
     /// <exception cref="InvalidDataException">The text isn't a list of moves.</exception>
@@ -128,6 +132,7 @@ public sealed class Recording
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static ClockedCluster OtherCluster(string world) => world switch
     {
+        FiveServers => new ClockedEnsemble(servers: 5, electsAsZooKeeper: true),
         Partition => new ClockedPartition(),
         Group => new ClockedGroup(members: 3, partitions: 6),
         TwoGroups => new ClockedGroup(members: 2, partitions: 4, readers: 2),

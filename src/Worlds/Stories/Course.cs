@@ -10,7 +10,7 @@ public static class Course
     public static ImmutableArray<Chapter> All { get; } =
     [
         WriteIsCommitted, LeaderIsElected, FollowerCatchesUp, SessionExpires, RecordIsRead, BrokerFails, GroupShares,
-        MemberJoins, TransactionCommits,
+        MemberJoins, TransactionCommits, LinksFail,
     ];
 
     private static Cue FirstWrite => Until("Server 1 applies 1.1", Hush.At(), Write.At());
@@ -59,7 +59,8 @@ public static class Course
                 + "After a while without a heartbeat, they give up on it.",
                 Until("Server 1 leaves its leader", CutOff.At(3))),
             new("They hold an *election*. Each votes for the server with the newest data, or for the higher number if "
-                + "both have the same. Two votes are a quorum, so server 2 wins.", Until("Server 2 is elected")),
+                + "both have the same. Two votes are a quorum, so server 2 wins. Unlike ZooKeeper's, our servers vote "
+                + "only for one that reaches a quorum. Story 10 shows why.", Until("Server 2 is elected")),
             new("Each leader's term has a number, its *epoch*. Server 3 led epoch 1, so server 2 takes epoch 2. A "
                 + "quorum promises, on disk, never to follow a leader of an older epoch again.",
                 Until("Server 1 saves promise 2")),
@@ -286,5 +287,38 @@ public static class Course
         Answer = "One write of the coordinator decides, and markers carry that decision to each partition. Until its "
             + "marker is there, a record stays beyond the last stable offset.",
         Otherwise = "So each record needs a marker after it.",
+    };
+
+    private static Chapter LinksFail => new("only-some-links-fail", "Only some links fail", Recording.FiveServers,
+        "the-winner-that-cannot-write")
+    {
+        Scenes =
+        [
+            new("Back to the ensemble, where our servers depart from ZooKeeper's. These five still elect by "
+                + "ZooKeeper's rule. Each arc is a link between two of them, and three servers are a quorum.",
+                Until("Server 1 follows server 5", Hush.At()), Until("Server 1 applies 1.1", Write.At())),
+            new("A switch fails, and takes half of the links with it. This is a *partial cut*: servers 1, 2 and 3 "
+                + "still reach each other. But the leader reaches only server 1, so it steps down.",
+                Until("Server 5 steps down", CutLink.Between(1, 4), CutLink.Between(2, 4), CutLink.Between(2, 5),
+                    CutLink.Between(3, 5), CutLink.Between(4, 5))),
+            new("All have the same data, so ZooKeeper's rule prefers the higher number. Server 1 votes for 5, and "
+                + "server 3 for 4. But servers 4 and 5 have one link each, so neither can hear three votes.",
+                Until("“VOTE for 5” reaches server 5")),
+            new("Servers 1, 2 and 3 could elect one of themselves, but nobody gives up a vote for a worse one. They "
+                + "repeat their votes for as long as the cut lasts, and a client's write waits in vain.",
+                new Cue("“VOTE for 5” reaches server 5", 5000, [Write.At()])),
+            new("Now the servers restart with our rule, on the same links. Only a server with links to a quorum, "
+                + "itself included, is a *candidate* and votes for itself. Servers 4 and 5 vote for nobody.",
+                Until("Server 3 reaches a quorum", SwitchElection.At())),
+            new("Each server then votes for the best candidate that it reaches. The best of all is server 3, so all "
+                + "its neighbours vote for it, and with them it has a quorum.", Until("Server 3 is elected")),
+            new("The write is committed, and only server 5 must wait for a link to the leader. Had the winner lacked "
+                + "a committed write, it would first have copied the history of one of its voters.",
+                Until("Server 1 applies 2.1")),
+        ],
+        Question = "Why is one server with links to a quorum enough for our election?",
+        Answer = "Only such servers get votes, so the best of them gets those of all its neighbours, which make a "
+            + "quorum. ZooKeeper's servers vote for the newest data, even if its server can't win.",
+        Otherwise = "A candidate needs a working disk as well as links.",
     };
 }

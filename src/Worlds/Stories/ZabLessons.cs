@@ -14,9 +14,9 @@ public static class ZabLessons
         CutAfter = 2,
         Steps =
         [
-            new("7", "Server 1 starts. It knows of no leader, so it votes for itself."),
-            new("7.1", "Server 2 starts, and also votes for itself."),
-            new("2.0.1", "Servers 1 and 2 connect. Now they can compare their votes."),
+            new("7", "Server 1 starts. It knows of no leader, and can't elect one alone."),
+            new("7.1", "Server 2 starts, and has no link to another server yet."),
+            new("2.0.1", "Servers 1 and 2 connect. Now they can vote."),
             new("0.0.1.1", "Both vote for server 2, which takes two votes for a majority. "
                 + "Its time as leader gets a number: epoch 1."),
             new("7.2", "Server 3 starts beyond the cut, so it can't reach servers 1 and 2."),
@@ -114,11 +114,11 @@ public static class ZabLessons
             new("0", "A new leader must write its epoch to disk before it can work. That write is now overdue."),
             new("0", "Servers 1 and 2 are healthy, but they wait for their leader."),
             new("0", "They can't tell a disk that hangs from one that is slow."),
-            new("0.0.0.1", "At last all three give up, and vote again. Nothing has changed, so server 3 wins again."),
-            new("0", "Its disk still hangs, and the waiting begins anew."),
+            new("0.0.0.1", "At last all three give up, and vote again. Nothing has changed, so all vote for server 3."),
+            new("0", "Server 3 wins again. Its disk still hangs, and the waiting begins anew."),
             new("0", "Had server 3 crashed, the others would have taken over within a tick."),
             new("0", "A server that is half dead does more harm than a dead one."),
-            new("0.0.0.1", "Server 3 wins a third time. The healthy majority has committed nothing for eight ticks."),
+            new("0.0.0.1", "And so it goes on. The healthy majority has committed nothing for eight ticks."),
         ],
         AnswerStep = 2,
         Question = "The ensemble works well beside a disk that hangs. Which event puts an end to that?",

@@ -98,6 +98,36 @@ public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixtu
     }
 
     [InstalledFact(Installed.Chromium)]
+    public async Task A_tap_or_a_key_cuts_one_link_and_the_cut_survives_a_pause_and_a_shared_address()
+    {
+        await using var mine = await browser.OpenAsync(isPhone: true);
+        await mine.Page.TapAsync("text=4×");
+        await mine.Shows(".caption", "Committed up to 1.");
+        await mine.Page.TapAsync(Link("Cut", 1, 3));
+        await mine.Shows("[data-thing='1']", "votes for server 1");
+        await mine.Page.PressAsync(Link("Cut", 2, 3), "Space");
+        await mine.Shows(".caption", "Committed up to 2.");
+        await mine.Page.TapAsync("text=Share");
+
+        await using var yours =
+            await browser.OpenAsync(await mine.Page.EvaluateAsync<string>("navigator.clipboard.readText()"));
+        await yours.Page.ClickAsync(Link("Mend", 2, 3));
+        await yours.Page.ClickAsync("[aria-label=Play]");
+        await yours.Shows("[data-thing='3']", "follows server 2");
+        await yours.Shows(Link("Mend", 1, 3), "Mend");
+
+        static string Link(string verb, int a, int b) =>
+            $"[aria-label='{verb} the link between server {a} and server {b}']";
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_shared_run_opens_although_a_click_in_its_past_no_longer_fits_between_two_steps()
+    {
+        await using var tab = await browser.OpenAsync("#play?world=running-zab&past=0x9_2.2.0.900_0x9");
+        await tab.Shows(".card.Down", "server 3");
+    }
+
+    [InstalledFact(Installed.Chromium)]
     public async Task With_reduced_motion_the_cluster_runs_in_steps_of_a_second()
     {
         await using var tab = await browser.OpenAsync("#stories");
@@ -130,7 +160,7 @@ public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixtu
             }
             await tab.Page.TapAsync(chapter == Course.All[^1] ? ".otherwise a" : "text=Next story");
         }
-        await tab.Shows("h1", "The hanging transaction");
+        await tab.Shows("h1", "The winner that can't write");
     }
 
     [InstalledFact(Installed.Chromium)]

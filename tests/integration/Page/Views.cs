@@ -16,6 +16,7 @@ public sealed partial class Views(BrowserFixture browser) : IClassFixture<Browse
         ("#play", "This is how"), ("#run?world=running-partition", "broker 1"), (Playing.Example, "can be lost"),
         ("#story?name=a-broker-fails&step=3", "broker 1"), ("#story?name=cut-too-much&step=12", "Which step"),
         ("#stories", "Only in memory"), ("#story?name=only-in-memory", "Next step"),
+        ("#story?name=only-some-links-fail&step=2", "votes for"), ("#run?world=running-five-servers", "Five servers"),
         ("#bugs", "known bugs"), ("#find", "Search"), ("#live", "cluster"), ("spec/index.html", "ZAB"),
     ];
 

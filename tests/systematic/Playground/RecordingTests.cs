@@ -9,12 +9,15 @@ namespace Reference.Systematic.Playground;
 public class RecordingTests
 {
     private static readonly Deed[] Clicks =
-        [Deed.Write, Deed.Kill, Deed.Restart, Deed.Restart, Deed.CutOff, Deed.Heal, Deed.Drop, Deed.Delay];
+    [
+        Deed.Write, Deed.Kill, Deed.Restart, Deed.Restart, Deed.CutOff, Deed.Heal, Deed.Drop, Deed.Delay, Deed.CutLink,
+        Deed.MendLink, Deed.SwitchElection,
+    ];
 
     public static TheoryData<string> Worlds =>
     [
         Recording.Zab, Recording.Partition, Recording.Group, Recording.TwoGroups, Recording.Sessions,
-        Recording.Transactions,
+        Recording.Transactions, Recording.FiveServers,
     ];
 
     public static TheoryData<string> Chapters => [.. Course.All.Select(chapter => chapter.Name)];
@@ -43,7 +46,7 @@ public class RecordingTests
         for (var minutes = 0; minutes < 60; minutes += 2)
         {
             Click(cluster, ref draws, cluster.NowMs + 95_000);
-            Assert.InRange(cluster.Marks.Count, 1, 400);
+            Assert.InRange(cluster.Marks.Count, 1, world == Recording.FiveServers ? 800 : 400);
             Assert.InRange(cluster.Recent().Dump().Length, 1, 8000);
 
             cluster.Do(Deed.Heal.At());
@@ -72,7 +75,7 @@ public class RecordingTests
         Assert.All(last.Path()[1..], PlayingTests.AssertDrawable);
     }
 
-    [Theory, InlineData(1, "leader timeout"), InlineData(3, "quorum check")]
+    [Theory, InlineData(1, "leader timeout"), InlineData(3, "link timeout")]
     public void A_server_that_is_cut_off_gives_up_its_role_when_its_bar_is_empty(int node, string name)
     {
         var recording = new Recording(Recording.Zab);
@@ -174,7 +177,7 @@ public class RecordingTests
         .Where(scene => scene.Item.Text.Contains(words)).Select(scene => chapter.After(scene.Index)))
         .Single().Draw().Nodes];
 
-    private static void Click(Recording cluster, ref Draws draws, long untilMs)
+    internal static void Click(Recording cluster, ref Draws draws, long untilMs)
     {
         while (cluster.NowMs < untilMs)
         {
