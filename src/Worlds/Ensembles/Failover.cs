@@ -229,6 +229,12 @@ internal sealed partial record Failover(ImmutableArray<Failure> Faults, Repair R
         for (var i = 0; i < Servers; i++)
             if (!f.Server(i).Pending.IsEmpty && c.BusyFor[i] <= InitLimit && ++c.BusyFor[i] is SyncLimit or InitLimit)
                 c.Overdue |= (byte)(1 << i);
+        if (Repair != Repair.Never || c.Waited <= Deadline) return;
+
+        // A server that is cut off for good would otherwise fill its links without end.
+        foreach (var (a, b) in Pairs)
+            if ((Has(c, a, Failure.CutOff) || Has(c, b, Failure.CutOff)) && f.Link(a, b).CanBreak)
+                f.OnLink(a, b, LinkMove.Break, 0);
     }
 
     private static void ForgetDisk(ref FailoverClocks c, int i) =>
