@@ -79,7 +79,8 @@ public class HealingTests
         var world = StatesOfARun(EnsembleWorlds.Zab(), seed: 3, steps: 300, every: 299).Last();
         var (silent, traced) = (Healing.Heal(world, seed: 7), Healing.Heal(world, seed: 7, narrates: true));
         Assert.Equal(silent.World.Fingerprint(0), traced.World.Fingerprint(0));
-        Assert.Equal($"round {traced.Rounds}", traced.Trail.Last(line => line.StartsWith("round", StringComparison.Ordinal)));
+        Assert.Equal($"round {traced.Rounds}",
+            traced.Trail.Last(line => line.StartsWith("round", StringComparison.Ordinal)));
         Assert.Contains(traced.Trail, line => line.Contains("proposes transaction", StringComparison.Ordinal));
     }
 
