@@ -39,21 +39,21 @@ public sealed class SavedRunTests
         var reports = Directory.GetFiles(recording.At(Recording.Traces))
             .Select(file => Replay.Run(new MemoryStream(File.ReadAllBytes(file))));
 
-        var report = Assert.Single(reports, each => each.Difference?.Contains("controller") == true);
+        var report = Assert.Single(reports, each => each.Difference?.StartsWith("controller") == true);
 
         Assert.Contains(report.Cores, core => core is ("replica", _, > 0));
     }
 
-    [Theory, InlineData("f2cfb7cb", true), InlineData("46a86ea7", false)]
-    public async Task Replay_says_if_it_compares_only_the_types_of_effects(string release, bool isPartly)
+    [Fact]
+    public async Task Replay_names_the_state_machines_of_which_it_compares_only_the_types_of_effects()
     {
-        using var recording = await Recording.UnpackAsync(release);
+        using var recording = await Recording.UnpackAsync("46a86ea7");
         var trace = Directory.GetFiles(recording.At(Recording.Traces)).Order(StringComparer.Ordinal).Last();
         List<string> lines = [];
 
         TraceCheck.Run(trace, (line, _) => lines.Add(line));
 
-        Assert.Equal(isPartly, lines.Exists(line => line.Contains("only the types of effects were compared")));
+        Assert.Contains(lines, line => line.EndsWith("only the types of effects were compared for: broadcast"));
     }
 
     [Theory, MemberData(nameof(Releases))]

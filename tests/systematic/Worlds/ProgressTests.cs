@@ -69,9 +69,9 @@ public class ProgressTests
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     [Trait("Tier", "Full")]
-    public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock()
+    public void A_server_that_passes_on_the_votes_of_its_peers_causes_a_livelock()
     {
-        var rules = Rules.Correct.With(typeof(KeepsLostCandidate));
+        var rules = Rules.Correct.With(typeof(PassesOnVotes));
         var explored = ElectionCheck.TwoCrashes.Explore(rules, seed: 0, new());
         Assert.Equal("ZAB-LIVE-2", explored.Violation?.Broken.Invariant);
     }

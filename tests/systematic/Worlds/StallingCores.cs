@@ -10,12 +10,12 @@ namespace Reference.Systematic.Worlds;
 /// stuck.</summary>
 public static class StallingCores
 {
-    /// <summary>A deliberate bug: a server keeps voting for a candidate that has lost its data and so can't win the
-    /// election.</summary>
-    public sealed class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
+    /// <summary>A deliberate bug: a server takes over any peer's vote, so two servers can keep each other voting for a
+    /// dead one.</summary>
+    public sealed class PassesOnVotes(PeerSettings settings) : Peer(settings)
     {
         protected override bool MayVoteFor(NodeState s, NodeId candidate) =>
-            base.MayVoteFor(s, candidate) || s.Ballots.GetValueOrDefault(candidate)?.Standing == Standing.Joining;
+            base.MayVoteFor(s, candidate) || s.Ballots.GetValueOrDefault(candidate)?.Standing == Standing.Looking;
     }
 
     public sealed class WaitsForDeadFollower(BrokerId me, long lagMs) : Replica(me, lagMs)
