@@ -22,8 +22,20 @@ var paths = new Command("paths", "Measure writes to the ensemble and to a topic,
 paths.SetAction((parsed, _) => DataPaths.RunAsync(parsed.GetValue(dir),
     Chosen(Load.All.Add(Load.Transactional), parsed), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
 var times = new Option<int>("--times") { Description = "How many times each test runs.", DefaultValueFactory = _ => 5 };
-var takeovers = new Command("takeovers", "Measure how long clients can't write after kill -9 of a leader.") { times };
-takeovers.SetAction((parsed, _) => Takeovers.RunAsync(parsed.GetValue(dir), parsed.GetValue(times)));
+var program = new Option<string>("--program")
+{
+    Description = "The executable to measure.",
+    DefaultValueFactory = _ => ClusterProcess.OwnProgram,
+};
+var takeovers = new Command("takeovers", "Measure how long clients can't write after kill -9 of a leader.")
+{
+    program, times,
+};
+takeovers.SetAction((parsed, _) =>
+{
+    ClusterProcess.DefaultProgram = parsed.GetValue(program)!;
+    return Takeovers.RunAsync(parsed.GetValue(dir), parsed.GetValue(times));
+});
 var groups = new Command("groups",
     "Measure how long partitions aren't read after kill -9 of one of a group's three members.")
 {
@@ -59,11 +71,6 @@ var old = new Option<string[]>("--old")
 {
     Description = "The executable of an older build. You can repeat this option.",
     Required = true,
-};
-var program = new Option<string>("--program")
-{
-    Description = "The executable to measure.",
-    DefaultValueFactory = _ => ClusterProcess.OwnProgram,
 };
 var scrape = new Option<bool>("--scrape") { Description = "Request the new build's metrics during each of its turns." };
 var pairs = new Command("pairs", "Compare the speed of two builds in turns.")

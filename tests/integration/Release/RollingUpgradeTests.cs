@@ -37,6 +37,22 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
     public Task Controllers_and_brokers_of_the_last_release_upgrade_one_at_a_time_and_no_write_fails() =>
         Upgrade(ReleasedBuild.LastCommit, "brokers first, leaders first", NodeLayout.Apart);
 
+    /// <summary>Each process that chaos kills comes back as this build, except for those with the lowest ids.</summary>
+    [Theory, InlineData(0), InlineData(1), InlineData(2), Trait("Tier", "Nightly")]
+    public async Task A_cluster_that_is_upgraded_wholly_or_in_part_under_chaos_loses_nothing(int stayOld)
+    {
+        using var folder = new TemporaryFolder();
+        await using var cluster = (await ReleasedBuild.Of(ReleasedBuild.LastCommit)).ClusterIn(folder);
+        var options = new ChaosOptions(Seed: stayOld, TimeSpan.FromMinutes(1.5), PerSecond: 200, Acks: -1, false);
+
+        // All processes have started before this call returns.
+        var running = new ChaosRun(cluster, options, default).RunAsync();
+        foreach (var process in cluster.Processes.Where(process => process.Id > stayOld))
+            process.Program = ClusterProcess.DefaultProgram;
+
+        Assert.True(await running);
+    }
+
     private async Task Upgrade(string release, string order, NodeLayout? nodes = null)
     {
         using var folder = new TemporaryFolder();
