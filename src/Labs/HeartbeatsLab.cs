@@ -79,7 +79,7 @@ internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution,
 
     protected override Step OnQuorumCheck(NodeState s)
     {
-        var term = s.Leading!;
+        if (s is not { IsEstablished: true, Leading: { } term }) return base.OnQuorumCheck(s);
         var (heard, connected) = (term.Learners.Count(l => l.WasHeardFrom), term.Learners.Length);
         if (!Asker.Ask($"StaysLeader({heard}, {connected}, {Members.Count})",
             () => solution.StaysLeader(heard, connected, Members.Count))) return Leave(s, "its check has failed");

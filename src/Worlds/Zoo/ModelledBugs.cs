@@ -10,9 +10,9 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Says which bugs the proved models must find when no invariant helps them.</summary>
 internal static class ModelledBugs
 {
-    /// <summary>These bugs only cost progress, under slow disks or after a reconfig, about which nothing is proved. R8
+    /// <summary>These bugs only cost progress, under slow disks or during a reconfig, about which nothing is proved. R8
     /// is allowed because the proof assumes that all servers have the same founders.</summary>
-    public static ImmutableArray<string> Safe { get; } = ["C21", "R6", "R7", "R8"];
+    public static ImmutableArray<string> Safe { get; } = ["C21", "R7", "R8"];
 
     /// <summary>These bugs of replicas and controllers lose no committed record. They cost disk space, a transaction's
     /// promises, or a kind of progress about which nothing is proved.</summary>

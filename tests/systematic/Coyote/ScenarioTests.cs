@@ -26,7 +26,7 @@ public class ClusterScenarioTests(Xunit.Abstractions.ITestOutputHelper output)
     [InlineData("epoch", "E1", "pct", "CTRL-INV-8", "HOST-HEAL")]
     [InlineData("epoch", "unflushed-epoch", "delay", "HOST-DISK")]
     [InlineData("heartbeat", "C5", "pct", "ZAB-INV-18")]
-    [InlineData("heartbeat", "E5", "delay", "GROUP-INV-7")]
+    [InlineData("heartbeat", "E5", "delay", "GROUP-INV-7", "HOST-DEADLINE")]
     [InlineData("heartbeat", "E6", "pct", "GROUP-INV-8")]
     [InlineData("heartbeat", "late-alarm", "delay", "HOST-DEADLINE")]
     [InlineData("half-dead", "C19", "pct", "ZAB-TIME-6")]

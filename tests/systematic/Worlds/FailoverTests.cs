@@ -51,7 +51,9 @@ public class FailoverTests
     public class NeverAnswersVoters(PeerSettings settings) : Peer(settings)
     {
         protected override Step OnNotification(NodeState s, NodeId from, Notification m) =>
-            s.Phase == Phase.Broadcast && m.Standing == Standing.Looking ? new(s, []) : base.OnNotification(s, from, m);
+            s.Phase == Phase.Broadcast && m.Standing == Standing.Looking
+                ? base.OnNotification(s, from, m) with { Effects = [] }
+                : base.OnNotification(s, from, m);
 
         protected override Step OnConnected(NodeState s, NodeId peer) =>
             s.Phase == Phase.Broadcast ? base.OnConnected(s, peer) with { Effects = [] } : base.OnConnected(s, peer);
