@@ -18,15 +18,16 @@ public partial class Peer
         return new(later, round > s.Round || m.Round > earlier?.Round ? NotifyAll(later) : []);
     }
 
-    /// <summary>A server has told its peers who leads. It says so again, in the peer's round, to one that seems to have
-    /// forgotten it: one that begins a round, or has to repeat its vote.</summary>
+    /// <summary>A server has told its peers who leads. It says so again, in the peer's round, to one that may not know
+    /// it: one that begins a round, has to repeat its vote, or has yet to adopt this ensemble.</summary>
     [Rule("ZAB-ELECT-3")]
     private Step RepeatLeader(NodeState s, NodeId peer, Notification m)
     {
         var earlier = s.Ballots.GetValueOrDefault(peer);
-        var hasForgotten = HasNoLeader(m)
-            && (m.Round != (earlier?.Round ?? s.Round) || (m.Vote, m.Standing) == (earlier?.Vote, earlier?.Standing));
-        return new(s, hasForgotten ? [new Send(peer, BallotOf(s) with { Round = m.Round })] : []);
+        var isUnaware = m.Round != (earlier?.Round ?? s.Round)
+            || (m.Vote, m.Standing) == (earlier?.Vote, earlier?.Standing)
+            || (m.Members is not null && !HasSameFounders(s, m));
+        return new(s, HasNoLeader(m) && isUnaware ? [new Send(peer, BallotOf(s) with { Round = m.Round })] : []);
     }
 
     [Obsolete(NoRounds)]

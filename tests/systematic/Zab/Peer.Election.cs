@@ -115,6 +115,21 @@ public class PeerElectionTests
         Assert.Equal(One, Server(1).After(looking, Two.Votes(Two), Two.Votes(Three)).State.Vote.Candidate);
     }
 
+    /// <summary>A joining server has ignored what the leader said before it had an epoch.</summary>
+    [Fact, Trait("Rule", "ZAB-ELECT-3")]
+    public void A_leader_names_itself_again_for_a_repeated_vote_or_a_joining_server_but_not_for_a_late_vote()
+    {
+        var (leader, four) = (Server(3), new NodeId(4));
+        var state = leader.After(Established(leader), new Connected(four)).State;
+
+        Assert.Empty(leader.After(state, Two.Votes(Two)).Effects);
+        Assert.Equal(Two, Answered(Two.Votes(Two), Two.Votes(Two)));
+        Assert.Equal(four, Answered(
+            four.Sends(Ballot(new(four, 0, Zxid.Zero), 1, Standing.Joining) with { HasAcceptedEpoch = false })));
+
+        NodeId Answered(params Input[] inputs) => ((Send)Assert.Single(leader.After(state, inputs).Effects)).To;
+    }
+
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_without_links_to_a_quorum_votes_for_nobody_or_even_for_an_older_history()
     {
