@@ -65,7 +65,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
     private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
     private const int QuietMs = 1000;
-    private const int RecheckMs = 2000;     // longer than a replica's pause before a retry
 
     private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
@@ -76,15 +75,14 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private readonly FetchList _inFlight = new();
     private readonly Dictionary<PartitionId, long> _flushingSinceMs = [];
     private readonly FollowerSession _session = new();
+    private readonly LeaderReachability _reachability = new(host, cluster, leader, log, closing);
     private TaskCompletionSource _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile KafkaConnection? _connection;      // the event loop may close it at any time
     private long _sentAtMs = long.MaxValue;      // when the current request was sent
     private long _quietFromMs;      // from when only partitions that are behind seem to need the connection
     private int _shortPolls;
     private long _patienceMs = PreemptShortAfterMs;
-    private long _failedAtMs;
-    private bool _isRunning, _isWatched, _isRechecking;
-    private volatile bool _isUnreachable;
+    private bool _isRunning, _isWatched;
 
     /// <summary>Starts to fetch a partition's records from the given offset.</summary>
     public void Fetch(HostedPartition partition, LeaderEpoch epoch, long from)
@@ -306,7 +304,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             response.Dispose();
             return;
         }
-        if (_isUnreachable) ReportReached();
+        _reachability.NoteReached();
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
         var answers = FetchedBatches.In(response, _inFlight.All);
         if (answers.Exists(LogStarts.IsMissingIn))
@@ -438,52 +436,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             host.Statistics.RefusedReplicas.Note(new(IsOwn: false, leader, id, error));
     }
 
-    private void ReportReached()
-    {
-        log.LogInformation("broker {Leader} can be reached again", leader);
-        NoteLeader(isReached: true);
-    }
-
-    private void NoteLeader(bool isReached)
-    {
-        lock (_gate)
-        {
-            _isUnreachable = !isReached;
-            if (!isReached) _failedAtMs = host.Clock.NowMs;
-            host.Contacts.NoteLeader(leader, isReached);
-        }
-    }
-
-    /// <summary>Keeps trying an unreachable broker after it has lost its partitions, because the controller gives them
-    /// back only when this broker stops reporting it.</summary>
-    [Rule("CTRL-REACH-6")]
-    private async Task RecheckAsync()
-    {
-        lock (_gate)
-        {
-            if (_isRechecking) return;
-            _isRechecking = true;
-        }
-        while (await host.Clock.TryDelay(RecheckMs, closing).ConfigureAwait(false))
-        {
-            lock (_gate)
-            {
-                _isRechecking = _isUnreachable;
-                if (!_isRechecking) return;
-                if (_isRunning || host.Clock.NowMs - _failedAtMs < RecheckMs) continue;
-            }
-            try
-            {
-                using var connection = await cluster.Connect(leader, closing).ConfigureAwait(false);
-                ReportReached();
-            }
-            catch (Exception e) when (e is IOException or OperationCanceledException)
-            {
-                // The report stands.
-            }
-        }
-    }
-
     /// <summary>Tells the follower replicas that use this fetcher that their leader is unreachable. Each replica
     /// decides when to contact the leader again.</summary>
     private void ReportUnreachable(IOException why)
@@ -500,13 +452,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             _fetches.Clear();
             _queries.Clear();
         }
-        if (!_isUnreachable && !closing.IsCancellationRequested)
-            log.LogWarning("broker {Leader} can't be reached, so {Count} partitions fall behind: {Why}",
-                leader, waiting.Count, why.Message);
-        NoteLeader(isReached: false);
+        _reachability.NoteFailure(why, waiting.Count);
         host.Post(Work.Of(() =>
         {
-            host.Watch(RecheckAsync());
+            host.Watch(_reachability.RecheckAsync(isFetching: () => Volatile.Read(ref _isRunning)));
             foreach (var (partition, epoch) in waiting) partition.Take(new LeaderUnreachable(epoch));
         }));
     }
