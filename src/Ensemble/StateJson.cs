@@ -22,7 +22,7 @@ public static class StateJson
         ["standing"] = s.Standing.ToString(),
         ["leader"] = s.Leader?.Value,
         ["electionRound"] = s.Round,
-        ["votesFor"] = s.Vote.IsBlank ? 0 : s.Vote.Candidate.Value,
+        ["votesFor"] = s.Vote.IsBlank ? -1 : s.Vote.Candidate.Value,
         ["hasVote"] = s.HasVote,
         ["acceptedEpoch"] = s.Durable.AcceptedEpoch,
         ["currentEpoch"] = s.Durable.CurrentEpoch,
