@@ -20,7 +20,7 @@ public sealed class ShippedTimeoutsTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
-    public void The_defaults_are_covered_but_shorter_limits_are_not()
+    public void The_defaults_meet_the_failover_theorem_but_shorter_limits_do_not()
     {
         Assert.True(IsCovered(With([])));
         Assert.False(IsCovered(With(["tickTime=500", "initLimit=10"])));
@@ -28,7 +28,7 @@ public sealed class ShippedTimeoutsTests : IDisposable
     }
 
     [Fact]
-    public void Each_deployment_file_is_covered()
+    public void Each_deployment_file_meets_the_failover_theorem()
     {
         var files = Directory.GetFiles(Installed.InRepository("deploy"), "*", SearchOption.AllDirectories)
             .Where(file => File.ReadLines(file).Any(IsTimeout)).ToList();
@@ -38,7 +38,7 @@ public sealed class ShippedTimeoutsTests : IDisposable
     }
 
     [Theory, InlineData("ZOO_MY_ID"), InlineData("ZOO_SERVER_ID"), InlineData("ZOOKEEPER_SERVER_ID")]
-    public void The_defaults_of_each_kind_of_container_image_are_covered(string variable)
+    public void The_defaults_of_each_kind_of_container_image_meet_the_failover_theorem(string variable)
     {
         var variables = new Dictionary<string, string> { [variable] = "1" };
         var plan = EnsembleImage.Plan(new Container(variables, _folder.Path, () => null));
@@ -46,7 +46,7 @@ public sealed class ShippedTimeoutsTests : IDisposable
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void The_local_cluster_is_covered(bool isPatient)
+    public void The_local_cluster_meets_the_failover_theorem(bool isPatient)
     {
         var options = new ClusterOptions(false, false) { IsPatient = isPatient };
         var cluster = LocalCluster.Prepare(_folder.Path, 1000, 2000, options);
@@ -54,17 +54,18 @@ public sealed class ShippedTimeoutsTests : IDisposable
     }
 
     [Fact]
-    public void The_cluster_for_network_faults_is_covered() => Assert.True(IsCovered(With(NetworkAttack.Timeouts)));
+    public void The_cluster_for_network_faults_meets_the_failover_theorem() =>
+        Assert.True(IsCovered(With(NetworkAttack.Timeouts)));
 
     [Fact]
-    public async Task The_test_cluster_is_covered()
+    public async Task The_test_cluster_meets_the_failover_theorem()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 0 });
         Assert.True(IsCovered(((EnsembleNode)cluster.EnsembleServer(1)).Settings));
     }
 
     [Fact]
-    public async Task A_controller_with_process_roles_is_covered()
+    public async Task A_controller_with_process_roles_meets_the_failover_theorem()
     {
         await using var nodes = new NodeFiles();
         nodes.Write(1, "controller", nodes.Voters(1));
@@ -72,7 +73,7 @@ public sealed class ShippedTimeoutsTests : IDisposable
     }
 
     [Fact]
-    public void The_server_for_custom_state_machines_is_covered() => Assert.True(IsCovered(
+    public void The_server_for_custom_state_machines_meets_the_failover_theorem() => Assert.True(IsCovered(
         new ZabServerOptions { Id = 1, Servers = ["127.0.0.1:1"], Folder = _folder.Path }.ToSettings()));
 
     public void Dispose() => _folder.Dispose();

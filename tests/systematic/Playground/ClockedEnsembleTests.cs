@@ -10,7 +10,7 @@ public class ClockedEnsembleTests
     private static Chapter Story => Course.All.Single(chapter => chapter.World == Recording.FiveServers);
 
     [Fact, Trait("Tier", "Full")]
-    public void Three_servers_keep_one_leader_and_commit_on_exactly_the_graphs_in_which_one_reaches_a_quorum()
+    public void Three_servers_keep_one_leader_and_commit_exactly_if_one_still_has_links_to_a_quorum()
     {
         Move[] faults =
             [Deed.Write.At(), .. Enumerable.Range(1, 3).SelectMany(n => new[] { Deed.Kill.At(n), Deed.CutOff.At(n) })];
@@ -57,7 +57,7 @@ public class ClockedEnsembleTests
 
     [Theory, InlineData(Deed.CutLink, 1), InlineData(Deed.CutLink, 4), InlineData(Deed.MendLink, 2)]
     [InlineData(Deed.SwitchElection, 1)]
-    public void An_impossible_deed_is_refused(Deed deed, int other) =>
+    public void An_impossible_action_on_the_page_is_refused(Deed deed, int other) =>
         Assert.False(new Recording(Recording.Zab).Do(deed.Between(1, other)));
 
     [Fact]

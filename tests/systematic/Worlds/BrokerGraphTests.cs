@@ -8,7 +8,7 @@ namespace Reference.Systematic.Worlds;
 public class BrokerGraphTests
 {
     [Theory, Trait("Rule", "CTRL-TIME-1"), Trait("Tier", "Full"), InlineData(1), InlineData(2)]
-    public void A_partition_is_safe_on_every_graph_and_serves_if_that_has_a_majority(int minInSync)
+    public void A_partition_is_safe_whichever_links_fail_and_serves_if_a_majority_stays_linked(int minInSync)
     {
         Assert.Equal((119, 33), (BrokerGraph.WithCuts.Length, BrokerGraph.WithMajority.Length));
         var setup = new TimedClusterSetup(Outage.Cuts) { Rebalances = true, MinInSync = minInSync };

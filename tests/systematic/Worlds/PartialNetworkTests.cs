@@ -24,7 +24,7 @@ public class PartialNetworkTests
     }
 
     [Fact, Trait("Tier", "Full")]
-    public void Each_graph_commits_exactly_if_one_server_reaches_a_quorum()
+    public void Five_servers_commit_exactly_if_one_has_links_to_a_quorum()
     {
         var (run, draws) = (RunsOf(settings => new(settings)), new Draws(1));
 
@@ -33,7 +33,7 @@ public class PartialNetworkTests
     }
 
     [Theory, InlineData(0), InlineData(1), InlineData(2), InlineData(3), InlineData(4), Trait("Tier", "Nightly")]
-    public void Each_graph_commits_exactly_if_one_server_reaches_a_quorum_whoever_led_and_whoever_is_ahead(int leader)
+    public void Five_servers_commit_exactly_if_one_has_links_to_a_quorum_whoever_led_and_whoever_is_ahead(int leader)
     {
         for (var ahead = 0; ahead < Followings; ahead++)
         {
