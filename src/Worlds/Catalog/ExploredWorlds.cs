@@ -242,9 +242,10 @@ public static class ExploredWorlds
             + "a vote replaces one that still waits",
             EnsembleWorlds.Election(rounds: 2) with { Wins = 4, ReplacesVotes = true }) with { IsLong = true },
         Of("full",
-            "ZAB with elections: 3 servers, 2 epochs, 2 rounds, 2 wins, 1 proposal, 1 crash, a vote replaces one that "
-            + "still waits",
-            EnsembleWorlds.Full() with { Wins = 2, ReplacesVotes = true }) with { IsLong = true },
+            "ZAB with elections: 3 servers, 2 epochs, 2 rounds, 2 wins, 1 proposal, 1 crash of a leader after "
+            + "discovery, a vote replaces one that still waits",
+            EnsembleWorlds.Full() with { Wins = 2, ReplacesVotes = true, CrashesOnlyLeaders = true })
+            with { IsLong = true },
         .. ServiceWorlds.Explored.Select(name => ExploredWorld.Of(name, ServiceWorlds.About(name),
             () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct))),
         Healed("heal-2",
@@ -259,8 +260,9 @@ public static class ExploredWorlds
             "the start of a new ensemble, with recovery from every state: 2 servers",
             () => RunningEnsemble.Starting(2)),
         Healed("start-3",
-            "the start of a new ensemble, with recovery from every state: 3 servers",
-            () => RunningEnsemble.Starting(3)) with { IsLong = true },
+            "the start of a new ensemble, with recovery from every state: 3 servers, 2 rounds, a vote replaces one "
+            + "that still waits, and some orders are skipped",
+            () => RunningEnsemble.Starting(3).Reducing(2)) with { IsLong = true },
         .. ProgressChecks.Explored,
         .. FailoverWorlds.Explored,
         ExploredWorld.Of("timed-2",

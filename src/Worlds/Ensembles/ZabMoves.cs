@@ -170,7 +170,8 @@ public static class ZabMoves
             if (budgets.Proposals > 0 && state.IsEstablished) AddProposals(setup, state, i, moves);
             if (server.Snapshot is not null) moves.Add(new(SnapDone, i));
             else if (budgets.Snapshots > 0 && state.Delivered > state.Durable.History.Base) moves.Add(new(Snap, i));
-            if (budgets.Crashes > 0) AddCrashes(setup, server, i, moves);
+            var mayCrash = !setup.CrashesOnlyLeaders || state is { Leading: not null, Phase: >= Phase.Synchronization };
+            if (budgets.Crashes > 0 && mayCrash) AddCrashes(setup, server, i, moves);
             if (budgets.LostDisks > 0) moves.Add(new(Crash, i, EmptyDisk));
             if (setup.Scope == ZabScope.Oracle && (state.Phase == Phase.Election || setup.Reduced))
                 AddAppointments(ref f, server, i, moves);

@@ -61,6 +61,9 @@ public sealed record ZabSetup(
     /// <summary>How many elections may be won in one run, or 0 for any number.</summary>
     internal int Wins { get; init; }
 
+    /// <summary>Whether a server can crash only once it leads, and has begun to synchronize its followers.</summary>
+    internal bool CrashesOnlyLeaders { get; init; }
+
     /// <summary>Assign this value to <c>TimeOuts</c> to allow any number of timeouts in a simulated run.</summary>
     public const int Unbounded = 15;
 
