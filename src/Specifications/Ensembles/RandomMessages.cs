@@ -31,7 +31,7 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
     }
 
     private Message ForRole() =>
-        _state.Leading?.CatchUp is not null ? FromLeader()
+        _state.Leading is { CatchUp: not null, MostRecent: { } recent } ? Towards(recent)
         : _state.Leader == receiver.Self ? FromFollower()
         : _state.Leader is not null ? FromLeader()
         : !_state.HasVote || !setup.Members.Contains(receiver.Self) || dice.OneIn(4)
@@ -66,6 +66,13 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
         10 when dice.OneIn(3) => Report(dice.Log(_accepted)),
         _ => new Commit(dice.OneIn(4) ? new(_log.Last.Value + 1) : RecentZxid()),
     };
+
+    /// <summary>Mostly returns the next part of the history that a leader has asked for.</summary>
+    private Message Towards(Vote recent) =>
+        dice.OneIn(4) ? FromLeader()
+        : _state.Leading!.CatchUp == FollowerStage.Receiving ? new NewLeader(recent.CurrentEpoch, recent.LastZxid)
+        : recent.LastZxid < _log.Last ? new Trunc(recent.LastZxid)
+        : new Snap(recent.LastZxid, dice.Payload());
 
     private Message FromFollower() => dice.Below(4) switch
     {

@@ -73,6 +73,9 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
     private Input InputOf(Kind kind, NodeId peer) => kind switch
     {
         Kind.Connect => new Connected(peer),
+        // A copy of a follower's history ends the term even if it succeeds.
+        Kind.ValidMessage when _server.State.Leading is { CatchUp: not null, MostRecent.Candidate: var source } =>
+            From(source, all => all.InTurn(_ => true)),
         Kind.ValidMessage => From(peer, all => all.InTurn(m => !_server.After(new Received(peer, m)).HasLeft)),
         Kind.AnyMessage => From(AnyLink(), all => all.Any()),
         Kind.DoubtfulMessage => From(LeaderOr(AnyLink()), all => all.InTurn(_ => true)),
