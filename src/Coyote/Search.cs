@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Logging;
@@ -40,9 +41,22 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         if (!RealLocks.IsResolving) Notes.Throws(thrown.Exception);
     };
 
-    public Failure? Sample(uint runs) => Plan.SeriesOf(runs)
-        .Select(series => Try(series.First, series.Runs, isSample: true))
-        .FirstOrDefault(failure => failure is not null);
+    /// <summary>How many runs have ended.</summary>
+    public int Runs { get; private set; }
+
+    /// <param name="budget">No run but the first begins after this time.</param>
+    public Failure? Sample(uint runs, TimeSpan? budget = null)
+    {
+        var clock = Stopwatch.StartNew();
+        foreach (var (first, length) in Plan.SeriesOf(runs))
+        {
+            if (Try(first, length, isSample: true, isLate: IsLate) is { } failure) return failure;
+            if (IsLate()) break;
+        }
+        return null;
+
+        bool IsLate() => clock.Elapsed >= budget;
+    }
 
     /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
     public Failure Shrink(Failure failure)
@@ -98,7 +112,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     }
 
     private Failure? Try(Plan first, uint runs = 1, bool isSample = false, uint? mostSteps = null,
-        long mostLines = LinesWhileSearching, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null)
+        long mostLines = LinesWhileSearching, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null,
+        Func<bool>? isLate = null)
     {
         var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
         configure?.Invoke(configuration);
@@ -118,6 +133,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
             (isSample ? Informed(first with { Seed = first.Seed + index }) : first, null));
         engine.RegisterEndIterationCallBack(_ =>
         {
+            Runs++;
+            if (_last is { HasFailed: false } && isLate?.Invoke() == true) engine.Stop();
             if (_last?.Execution is { HasPassed: true } run && goesOn?.Invoke(run) == false) engine.Stop();
         });
         engine.Run();

@@ -15,6 +15,10 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// where code synchronizes, so they have fewer orders, and are likelier to hit a rare one among them.</summary>
     private const uint LastCoarseSeed = 1_000_000;
 
+    /// <summary>A name without <c>:v2</c> keeps the switches between tasks of the release that has printed it.
+    /// </summary>
+    public bool IsFirstEdition { get; init; }
+
     /// <summary>Without our clock, delays and timeouts are Coyote's own, which saved names rely on.</summary>
     public bool HasClock { get; init; } = true;
 
@@ -47,6 +51,8 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     public bool MayBeSlow => Seed % 4 == 3;
 
+    private string Rules => !IsFirstEdition ? ":v2" : SwitchesAtCalls && LooksForRaces && !IsExhaustive ? ":calls" : "";
+
     /// <summary>Divides the runs into series with consecutive seeds.</summary>
     public static IEnumerable<(Plan First, uint Runs)> SeriesOf(uint runs) => new (Plan, uint Runs)[]
     {
@@ -72,7 +78,8 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         return new(parts["strategy"].Value, seed)
         {
             HasClock = parts["time"].Success || isExhaustive,
-            SwitchesAtCalls = parts["calls"].Success || isExhaustive,
+            IsFirstEdition = parts["rules"].Value != ":v2",
+            SwitchesAtCalls = parts["rules"].Success || isExhaustive,
             IsSlow = parts["time"].Value == "slow",
             Spins = [.. parts["spin"].Captures.Select(length => TimeSpan.FromMilliseconds(long.Parse(length.Value)))],
             Dice = parts["dice"].Success ? dice : null,
@@ -80,8 +87,8 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         };
     }
 
-    public override string ToString() => (IsExhaustive ? All + (IsSlow ? ":slow" : "")
-        : $"{Strategy}:{Seed}" + (SwitchesAtCalls && LooksForRaces ? ":calls" : "")
+    public override string ToString() => (IsExhaustive ? All + Rules + (IsSlow ? ":slow" : "")
+        : $"{Strategy}:{Seed}{Rules}"
             + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
             + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
             + (Detours is null ? "" : $":short{Dice}"))
@@ -91,8 +98,9 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         (Strategy == Probabilistic ? configuration.WithProbabilisticStrategy() : configuration.WithRandomStrategy())
         .WithRandomGeneratorSeed(Seed).WithTestingIterations(runs).WithTestIterationsRunToCompletion(false);
 
-    [GeneratedRegex("^((?<strategy>random|probabilistic):(?<seed>[0-9]+)(?<calls>:calls)?(:(?<time>clock|slow))?"
-        + "(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?|(?<strategy>all)(:(?<time>slow))?)"
+    [GeneratedRegex("^((?<strategy>random|probabilistic):(?<seed>[0-9]+)(?<rules>:calls|:v2)?(:(?<time>clock|slow))?"
+        + "(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?|(?<strategy>all)(?<rules>:v2)?"
+        + "(:(?<time>slow))?)"
         + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*$")]
     private static partial Regex Name();
 }

@@ -50,9 +50,14 @@ internal sealed class Run
 
     public bool SwitchesAtCalls => _plan.SwitchesAtCalls;
 
+    /// <inheritdoc cref="Plan.IsFirstEdition"/>
+    public bool IsFirstEdition => _plan.IsFirstEdition;
+
     public Clock? Clock { get; }
 
     public Faults Faults { get; }
+
+    public bool HasFailed { get; private set; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>
     public string? Report { get; private set; }
@@ -87,6 +92,7 @@ internal sealed class Run
     /// <summary>Writes the report at once, because Coyote then unwinds the tasks, which frees their locks.</summary>
     private void Fail(string bug)
     {
+        HasFailed = true;
         Execution?.Fail();
         if (OperationOfThread is { } operation)
         {
