@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Harnesses;
+using Reference.Coyote.Replacements;
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
 
@@ -13,8 +15,6 @@ public static class CoyoteTest
     private const string ReplayVariable = "COYOTE_REPLAY";
     private const int DefaultExploredRuns = 10_000;
 
-    private static readonly string[] TestAttributes = ["Fact", "Theory", "Test", "TestCase", "TestMethod"];
-
     /// <summary>Runs <paramref name="test"/> until a run fails, or all have passed. The orders are the same each time.
     /// If the environment variable <c>COYOTE_REPLAY</c> names a run, only that one is made.</summary>
     /// <param name="test">One run. It must create the state that it changes, because runs share everything else.
@@ -25,11 +25,11 @@ public static class CoyoteTest
     /// an exception unobserved, or called something that Coyote can't control. The message shows the shortest
     /// interleaving found, and how to replay it.</exception>
     public static void Run(Func<Task> test, int runs = 1000, Action<Configuration>? configure = null) =>
-        Sample(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
+        Sample(test, runs, configure, test);
 
     /// <inheritdoc cref="Run(Func{Task}, int, Action{Configuration})"/>
     public static void Run(Action test, int runs = 1000, Action<Configuration>? configure = null) =>
-        Sample(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
+        Sample(test, runs, configure, AsTask(test));
 
     /// <summary>Runs <paramref name="test"/> in every schedule, except those that only swap independent steps. If that
     /// takes too many runs, it tries all schedules with no preemption, then all with one, and so on.</summary>
@@ -55,11 +55,7 @@ public static class CoyoteTest
         Action<Configuration>? configure = null)
     {
         RequireRewritten(test);
-        return Explore(() =>
-        {
-            test();
-            return Task.CompletedTask;
-        }, configure, new(runs, preemptions));
+        return Explore(AsTask(test), configure, new(runs, preemptions));
     }
 
     /// <summary>Lets <c>Explore</c> end a run at a state that it has seen before, so that a test with cycles ends too.
@@ -75,8 +71,10 @@ public static class CoyoteTest
 
     internal static ExplorationResult Explore(Func<Task> test, Action<Configuration>? configure, SearchLimits limits)
     {
+        using var results = new NUnitResults();
         var search = new Search(configure, configuration => TestingEngine.Create(configuration, () =>
         {
+            results.BeginRun();
             var thread = ExploredThread.Current;
             var task = Internals.Adopt(test());
             thread?.Finish(task);
@@ -92,19 +90,30 @@ public static class CoyoteTest
         return deepening.Result;
     }
 
-    private static void Sample(
-        Delegate test, int runs, Action<Configuration>? configure, Func<Configuration, TestingEngine> create)
+    private static void Sample(Delegate test, int runs, Action<Configuration>? configure, Func<Task> body)
     {
         RequireRewritten(test);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(runs);
-        var search = new Search(configure, create);
+        using var results = new NUnitResults();
+        var search = new Search(configure, configuration => TestingEngine.Create(configuration, () =>
+        {
+            results.BeginRun();
+            return body();
+        }));
         ThrowIfFailed(ReplayedPlan() is { } plan ? search.Replay(plan)
             : search.Sample((uint)runs) is { } first ? search.WithReport(search.Shrink(first)) : null);
     }
 
+    private static Func<Task> AsTask(Action test) => () =>
+    {
+        test();
+        return Task.CompletedTask;
+    };
+
     private static void RequireRewritten(Delegate test)
     {
         ArgumentNullException.ThrowIfNull(test);
+        if (Runs.Run.Current is not null) Control.ReportConcurrency(nameof(CoyoteTest));
         var assembly = test.Method.Module.Assembly;
         if (!RewritingEngine.IsAssemblyRewritten(assembly))
         {
@@ -113,20 +122,18 @@ public static class CoyoteTest
         }
     }
 
-    private static Plan? ReplayedPlan() =>
+    internal static Plan? ReplayedPlan() =>
         Environment.GetEnvironmentVariable(ReplayVariable) is { Length: > 0 } name ? Plan.Parse(name) : null;
 
-    private static void ThrowIfFailed(Failure? failure, string remark = "")
+    internal static void ThrowIfFailed(Failure? failure, string remark = "", string? test = null)
     {
         if (failure is null) return;
-        var filter = RunningTest() is { } name ? $" --filter \"FullyQualifiedName~{name}\"" : "";
+        var filter = (test ?? RunningTest()) is { } name ? $" --filter \"FullyQualifiedName~{name}\"" : "";
         throw new InvalidOperationException($"Coyote's run {failure.Plan} failed{remark}. To replay it:\n"
             + $"  dotnet test -e {ReplayVariable}={failure.Plan}{filter}\n\n"
             + (failure.Run?.Report ?? Report.Tidy(failure.Bug)));
     }
 
     private static string? RunningTest() => new StackTrace().GetFrames().Select(frame => frame.GetMethod())
-        .Where(method => method is not null && method.CustomAttributes.Any(attribute =>
-            TestAttributes.Any(name => attribute.AttributeType.Name == $"{name}Attribute")))
-        .Select(method => method!.Name).FirstOrDefault();
+        .FirstOrDefault(method => method?.DeclaringType is not null && Harness.Of(method) is not null)?.Name;
 }

@@ -58,6 +58,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         bool IsLate() => clock.Elapsed >= budget;
     }
 
+    public bool Passes(Plan plan) => Try(plan) is null;
+
     /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
     public Failure Shrink(Failure failure)
     {

@@ -49,6 +49,9 @@ internal sealed class Activity(int number, string kind, Activity? caller)
         Callee = null;
     }
 
+    /// <summary>The callee stays a part of this activity, which does nothing beside it.</summary>
+    public void JoinCallee() => Callee = null;
+
     public void Suspend()
     {
         if (!_hasReturned) _caller?.Callee = this;

@@ -30,6 +30,9 @@ internal static partial class Remedy
         : Stuck().IsMatch(bug) ? bug + ForDeadlock()
         : bug;
 
+    /// <summary>An attribute has no <c>configure:</c>.</summary>
+    public static string WithoutSettings(string advice) => Regex.Replace(advice, @" Or, .*\n  configure: .*", "");
+
     /// <summary>Coyote reports a false deadlock if code that isn't rewritten would wake a task.</summary>
     public static string ForDeadlock() =>
         Rewrite(LeftOutButUsed.Where(IsInOutput)) is { } advice ? $"\n\n{advice}" : "";

@@ -12,6 +12,7 @@ internal sealed class Report(Story story)
     [
         // The frames of Coyote and of the test framework.
         (@"\n(--- End of stack trace| +at ((Microsoft|Reference)\.Coyote|Xunit\.|System\.Threading\S*Exec)).*", ""),
+        (@"\n +at (InvokeStub_|System\.Reflection\.|System\.RuntimeMethodHandle|NUnit\.).*", ""),
 
         // An async method appears a second time, without a line.
         (@"(\n +at [^\r\n(]+\([^)]*\))(.*)(\1\r?(?=\n|$))+", "$1$2"),

@@ -65,11 +65,11 @@ internal sealed partial class AccessPass
             return (CallReach.Unknown, true);
 
         // A delegate of the test's own type may still call anything.
-        if (isOwn) return call.Name == "Invoke" && Resolved(owner)?.BaseType?.Name == nameof(MulticastDelegate)
+        if (isOwn) return call.Name == "Invoke" && owner.TryResolve()?.BaseType?.Name == nameof(MulticastDelegate)
             ? (Reach.Library | Reach.NeedsSwitch, true) : (Reach.None, false);
         if (owner.Scope.Name == typeof(Hooks).Assembly.GetName().Name) return (Reach.None, false);
 
-        var isOnValue = generic is not null || (!owner.IsArray && Resolved(owner)?.IsValueType != false);
+        var isOnValue = generic is not null || (!owner.IsArray && owner.TryResolve()?.IsValueType != false);
         var reach = generic is { IsGenericParameter: false } && call.HasThis
             ? CallReach.Of(call, generic)
             : CallReach.Of(call, isOnValue && instruction.OpCode != OpCodes.Newobj);
@@ -86,7 +86,7 @@ internal sealed partial class AccessPass
 
     private static bool IsAbstractOutsideLibrary(MethodReference call) =>
         call.DeclaringType.FullName.Split('.') is not (["System", ..] or ["Microsoft", "Coyote", ..])
-        && Resolved(call.DeclaringType) is { IsAbstract: true } owner
+        && call.DeclaringType.TryResolve() is { IsAbstract: true } owner
         && owner.Methods.Any(method => method.IsAbstract && method.Name == call.Name);
 
     private Instruction Before(TypeReference? generic) => generic is null

@@ -69,7 +69,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         var (name, field) = (access.OpCode.Name.Split('.')[0], access.Operand as FieldReference);
         var writes = name.StartsWith("st", StringComparison.Ordinal) || name == "initobj";
         var (isAddress, isStatic) = (name[^1] == 'a', name[2] == 's');
-        var owner = field is null ? null : Resolved(field.DeclaringType);
+        var owner = field is null ? null : field.DeclaringType.TryResolve();
         if (name == "initobj" && access.Previous?.OpCode.Code is Code.Ldloca) return;
         _ = Frame;
 
@@ -173,23 +173,11 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         if (field.Name.Contains("<>", StringComparison.Ordinal)) return false;
         if (owner.Name[0] == '<' && !owner.Name.StartsWith("<>c__", StringComparison.Ordinal) && !IsFileLocal(owner))
             return false;
-        return Resolved(owner)?.Fields.FirstOrDefault(it => it.Name == field.Name) is not { IsInitOnly: true };
+        return owner.TryResolve()?.Fields.FirstOrDefault(it => it.Name == field.Name) is not { IsInitOnly: true };
     }
 
     /// <summary>The compiler names a <c>file</c> type <c>&lt;File&gt;F…__Name</c>.</summary>
     private static bool IsFileLocal(TypeReference type) => type.Name.Split('>') is [['<', _, ..], ['F', ..]];
-
-    private static TypeDefinition? Resolved(TypeReference type)
-    {
-        try
-        {
-            return type.Resolve();
-        }
-        catch (AssemblyResolutionException)
-        {
-            return null;
-        }
-    }
 
     /// <summary>Returns a variable that holds an operand while its instruction is announced.</summary>
     private VariableDefinition Operand(TypeReference type, int position) =>

@@ -74,6 +74,7 @@ internal sealed class Rewriting : IDisposable
             foreach (var pass in _passes.Where(pass => !isPackage || SuitsPackages(pass))) Call(info, "Invoke", pass);
             var assembly = (AssemblyDefinition)Internals.Member(info, "Definition")!;
             new LastPass(assembly.MainModule, _replacements, isPackage).Run();
+            if (!isPackage) new TestPass(assembly.MainModule, _replacements).Run();
             Call(info, "ApplyRewritingSignatureAttribute", Theirs.GetName().Version);
             Call(info, "Write", Path.Join(_scratch, name));
         }

@@ -28,6 +28,9 @@ internal sealed class Faults
         if (run.Clock is not null) WhenBodyEnds(OperationsOf(run.Runtime)[0UL]!, Check);
     }
 
+    /// <summary>Whether the run passes in spite of such a task.</summary>
+    public bool AreAllowed { get; set; }
+
     /// <summary>The first exception that nobody has observed so far.</summary>
     public Exception? Pending => _tasks.Select(Unobserved).FirstOrDefault(error => error is not null);
 
@@ -37,7 +40,7 @@ internal sealed class Faults
     /// <param name="value">A task or a boxed <c>ValueTask</c>.</param>
     public static void Watch(object? value, bool isInPackage)
     {
-        if (Run.Current?.Faults is not { } faults) return;
+        if (Run.Current?.Faults is not { AreAllowed: false } faults) return;
         if (Unboxed(value) is not Task { IsCompletedSuccessfully: false } task) return;
         if (faults._tasks.Count == faults._tasks.Capacity) faults.Prune();
         faults._tasks.Add((task, isInPackage));

@@ -61,6 +61,26 @@ public sealed class PackageTests : IDisposable
         Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +2, Skipped: +0"), verdicts);
     }
 
+    [Theory, Trait("Tier", "Nightly"), InlineData(false), InlineData(true)]
+    public async Task UnderCoyote_gives_the_right_verdicts_with_each_test_framework(bool xunit3)
+    {
+        await Pack();
+        CopyCases();
+        _properties["Xunit3"] = $"{xunit3}";
+        var marked = Path.Combine(_folder, "Marked");
+
+        var output = await Dotnet(marked, "test");
+        var rows = File.ReadLines(Path.Combine(marked, "bin/Debug/net10.0/coyote-results.tsv")).Skip(1)
+            .Select(line => line.Split('\t')).ToList();
+        Assert.All(rows,
+            row => Assert.Contains($".{row[0].Replace(' ', '_')}_", row[3], StringComparison.OrdinalIgnoreCase));
+        var failed = rows.Count(row => row[0] == "failed");
+        Assert.True(Regex.IsMatch(output, $"Failed: +{failed}, .* Skipped: +3, Total: +{rows.Count},"), output);
+
+        var replayed = await Dotnet(marked, Regex.Match(output, "dotnet (test -e .*lost_update\")").Groups[1].Value);
+        Assert.Matches("Failed: +1, Passed: +0", replayed);
+    }
+
     private async Task Pack()
     {
         var feed = Path.Combine(_folder, "feed");

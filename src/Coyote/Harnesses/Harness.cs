@@ -1,0 +1,74 @@
+using System.Reflection;
+
+namespace Reference.Coyote.Harnesses;
+
+/// <summary>A test framework. We know each only by the names of its types, so the package depends on none.</summary>
+internal sealed record Harness(Assembly Assembly)
+{
+    private const string NUnit = "NUnit.Framework", MSTest = "Microsoft.VisualStudio.TestTools.UnitTesting";
+
+    /// <summary>An attribute makes a method a test if it is, extends or implements one of these.</summary>
+    public static readonly string[] TestMarks =
+    [
+        "Xunit.FactAttribute", "Xunit.v3.IFactAttribute", $"{NUnit}.Interfaces.ISimpleTestBuilder",
+        $"{NUnit}.Interfaces.ITestBuilder", $"{MSTest}.TestMethodAttribute",
+    ];
+
+    public static readonly string[] SetUpMarks = [$"{NUnit}.SetUpAttribute", $"{MSTest}.TestInitializeAttribute"];
+    public static readonly string[] TearDownMarks = [$"{NUnit}.TearDownAttribute", $"{MSTest}.TestCleanupAttribute"];
+
+    private static readonly string[] SharingMarks =
+        [$"{NUnit}.OneTimeSetUpAttribute", $"{NUnit}.OneTimeTearDownAttribute", $"{NUnit}.OrderAttribute"];
+
+    private bool IsXunit2 => Assembly.GetName().Name == "xunit.core";
+
+    private bool IsXunit3 => Assembly.GetName().Name == "xunit.v3.core";
+
+    public bool IsNUnit => Assembly.GetName().Name == "nunit.framework";
+
+    /// <summary>Returns null if the method is no test.</summary>
+    public static Harness? Of(MethodBase method) => MarkOf(method, TestMarks) is { } mark ? new(mark.Assembly) : null;
+
+    /// <summary>NUnit gives all tests of a class one instance. This tells whether the class relies on that.</summary>
+    public bool SharesInstanceOf(Type type) => !RenewsInstanceOf(type)
+        && (Disposals(type).Any() || Marked(type, SharingMarks).Any(method => !method.IsStatic));
+
+    public static IEnumerable<MethodInfo> SetUpsOf(Type type) =>
+        Implementing(type, "Xunit.IAsyncLifetime", "InitializeAsync").Concat(Marked(type, SetUpMarks));
+
+    public IEnumerable<MethodInfo> TearDownsOf(Type type) =>
+        Marked(type, TearDownMarks).Reverse().Concat(RenewsInstanceOf(type) ? Disposals(type) : []);
+
+    /// <summary>Returns the exception that marks a running test as skipped. Version 2 of xunit has none.</summary>
+    public Exception? Skipping(string reason) => IsXunit2 ? null
+        : IsXunit3 ? new InvalidOperationException($"$XunitDynamicSkip${reason}")
+        : (Exception?)Activator.CreateInstance(
+            Assembly.GetType(IsNUnit ? $"{NUnit}.IgnoreException" : $"{MSTest}.AssertInconclusiveException")!, reason);
+
+    private bool RenewsInstanceOf(Type type) => !IsNUnit
+        || type.GetCustomAttributes().Concat(type.Assembly.GetCustomAttributes())
+            .Where(it => it.GetType().FullName == $"{NUnit}.FixtureLifeCycleAttribute")
+            .Select(it => $"{it.GetType().GetProperty("LifeCycle")!.GetValue(it)}")
+            .FirstOrDefault() == "InstancePerTestCase";
+
+    private IEnumerable<MethodInfo> Disposals(Type type) =>
+        Implementing(type, IsXunit2 ? "Xunit.IAsyncLifetime" : "System.IAsyncDisposable", "DisposeAsync")
+            .Concat(Implementing(type, "System.IDisposable", "Dispose")).Take(IsXunit3 || IsNUnit ? 1 : 2);
+
+    private static IEnumerable<MethodInfo> Implementing(Type type, string contract, string name) =>
+        type.GetInterface(contract) is { } found && type.GetInterfaceMap(found) is var map
+            ? map.TargetMethods.Where((_, at) => map.InterfaceMethods[at].Name == name)
+            : [];
+
+    /// <summary>Those of a base class come first.</summary>
+    private static IEnumerable<MethodInfo> Marked(Type type, string[] marks) => type
+        .GetMethods(BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic
+            | BindingFlags.FlattenHierarchy)
+        .Where(method => MarkOf(method, marks) is not null).OrderBy(method => Lineage(method.DeclaringType).Count());
+
+    private static Type? MarkOf(MethodBase method, string[] marks) => method.GetCustomAttributes(inherit: true)
+        .SelectMany(attribute => Lineage(attribute.GetType()).Concat(attribute.GetType().GetInterfaces()))
+        .FirstOrDefault(type => marks.Contains(type.FullName));
+
+    private static IEnumerable<Type> Lineage(Type? type) => type is null ? [] : Lineage(type.BaseType).Prepend(type);
+}

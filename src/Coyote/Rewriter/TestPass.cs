@@ -1,0 +1,129 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Reference.Coyote.Harnesses;
+using Reference.Coyote.Suites;
+using static Mono.Cecil.Cil.Instruction;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Lets the constructors, tests and teardowns of test classes begin with a call to <see cref="Interception"/>.
+/// Unmarked classes need it too, because a marked one in another project may inherit their tests.</summary>
+internal sealed class TestPass(ModuleDefinition module, ReplacementTable replacements)
+{
+    private const string Collection = "Xunit.CollectionAttribute", Definition = "Xunit.CollectionDefinitionAttribute";
+
+    private readonly Dictionary<TypeReference, TypeDefinition[]> _lineages = [];
+
+    public void Run()
+    {
+        var classes = module.GetTypes().Where(type => !type.IsValueType && TestsOf(type).Any()).ToList();
+        foreach (var type in classes.SelectMany(LineageOf).Distinct().Where(type => type.Module == module))
+            foreach (var method in type.Methods.Where(IsIntercepted)) Intercept(method);
+        foreach (var type in classes.Where(type => IsMarked(type) || TestsOf(type).Any(HasAttribute))) RunAlone(type);
+    }
+
+    private IEnumerable<MethodDefinition> TestsOf(TypeDefinition type) =>
+        LineageOf(type).SelectMany(it => it.Methods).Where(method => MarkOf(method, Harness.TestMarks) is not null);
+
+    /// <summary>An override inherits the attributes of its base.</summary>
+    private bool IsIntercepted(MethodDefinition method) => method.HasBody && CanBox(method.ReturnType)
+        && (method.Name.Split('.')[^1] is "ctor" or "Dispose" or "DisposeAsync"
+            || LineageOf(method.DeclaringType).SelectMany(type => type.Methods).Any(it => it.Name == method.Name
+                && MarkOf(it, [.. Harness.TestMarks, .. Harness.TearDownMarks]) is not null));
+
+    private void Intercept(MethodDefinition method)
+    {
+        var type = method.DeclaringType;
+        var owner = type.HasGenericParameters ? type.Of(type.GenericParameters) : (TypeReference)type;
+        var goOn = Create(OpCodes.Pop);
+        Instruction[] exit = method.ReturnType.MetadataType == MetadataType.Void
+            ? [Create(OpCodes.Pop)]
+            : [CallTo(nameof(Interception.ResultOf)), Create(OpCodes.Unbox_Any, method.ReturnType)];
+        Instruction[] code =
+        [
+            Create(method.HasThis ? OpCodes.Ldarg_0 : OpCodes.Ldnull),
+            Create(OpCodes.Ldtoken, AsCalled(method, owner)), Create(OpCodes.Ldtoken, owner), .. ArgumentsOf(method),
+            CallTo(nameof(Interception.Enter)), Create(OpCodes.Dup), Create(OpCodes.Brfalse, goOn),
+            .. exit, Create(OpCodes.Ret), goOn,
+        ];
+        foreach (var (at, instruction) in code.Index()) method.Body.Instructions.Insert(at, instruction);
+        method.NoInlining = true;
+    }
+
+    /// <summary>Names a method with the type arguments of the call that runs.</summary>
+    private static MethodReference AsCalled(MethodDefinition method, TypeReference owner)
+    {
+        var named = new MethodReference(method.Name, method.ReturnType, owner) { HasThis = method.HasThis };
+        foreach (var parameter in method.Parameters) named.Parameters.Add(new(parameter.ParameterType));
+        if (!method.HasGenericParameters) return named;
+        var instance = new GenericInstanceMethod(named);
+        foreach (var parameter in method.GenericParameters)
+        {
+            named.GenericParameters.Add(new(parameter.Name, named));
+            instance.GenericArguments.Add(parameter);
+        }
+        return instance;
+    }
+
+    private Instruction[] ArgumentsOf(MethodDefinition method) =>
+        !method.Parameters.All(parameter => CanBox(parameter.ParameterType)) ? [Create(OpCodes.Ldnull)] :
+        [
+            Create(OpCodes.Ldc_I4, method.Parameters.Count), Create(OpCodes.Newarr, module.TypeSystem.Object),
+            .. method.Parameters.SelectMany(parameter => new[]
+            {
+                Create(OpCodes.Dup), Create(OpCodes.Ldc_I4, parameter.Index), Create(OpCodes.Ldarg, parameter),
+                Create(OpCodes.Box, parameter.ParameterType), Create(OpCodes.Stelem_Ref),
+            }),
+        ];
+
+    private static bool CanBox(TypeReference type) => type.MetadataType == MetadataType.Void || type.CanBeBoxed();
+
+    /// <summary>xunit runs classes in parallel, but a static lock wouldn't keep a run apart from another test. So the
+    /// class joins a collection that runs alone, or its own collection becomes one.</summary>
+    private void RunAlone(TypeDefinition type)
+    {
+        var xunit = MarkOf(TestsOf(type).First(), Harness.TestMarks)!.Module;
+        if (xunit.GetType(Definition) is null || type is { IsAbstract: true, IsSealed: false }) return;
+        var member = LineageOf(type).SelectMany(it => it.CustomAttributes)
+            .FirstOrDefault(it => it.AttributeType.FullName.StartsWith(Collection, StringComparison.Ordinal));
+        if (member is null) type.CustomAttributes.Add(member = Named(Collection, "Under Coyote"));
+        var key = (member.AttributeType as GenericInstanceType)?.GenericArguments[0]
+            ?? member.ConstructorArguments[0].Value;
+        var definition = module.GetTypes().SelectMany(owner => owner.CustomAttributes.Where(it =>
+            it.AttributeType.FullName == Definition
+            && (owner == key || it.ConstructorArguments.Any(name => key.Equals(name.Value))))).FirstOrDefault();
+        if (definition is null && key is string name)
+        {
+            module.Types.Add(new("", $"<Collection>{module.Types.Count}", TypeAttributes.Public,
+                module.TypeSystem.Object));
+            module.Types[^1].CustomAttributes.Add(definition = Named(Definition, name));
+        }
+        if (definition is { HasProperties: false })
+            definition.Properties.Add(new("DisableParallelization", new(module.TypeSystem.Boolean, true)));
+
+        CustomAttribute Named(string attribute, string name) => new(module.ImportReference(xunit.GetType(attribute)
+            .Methods.First(it => it is { IsConstructor: true, Parameters: [{ ParameterType.Name: nameof(String) }] })))
+        {
+            ConstructorArguments = { new(module.TypeSystem.String, name) },
+        };
+    }
+
+    private bool IsMarked(TypeDefinition type) => LineageOf(type).Any(HasAttribute)
+        || (type.IsNested ? IsMarked(type.DeclaringType) : HasAttribute(module.Assembly));
+
+    private static bool HasAttribute(ICustomAttributeProvider owner) =>
+        owner.CustomAttributes.Any(it => it.AttributeType.FullName == typeof(UnderCoyoteAttribute).FullName);
+
+    private TypeDefinition? MarkOf(MethodDefinition method, string[] marks) => method.CustomAttributes
+        .SelectMany(attribute => LineageOf(attribute.AttributeType)).LastOrDefault(type =>
+            marks.Contains(type.FullName) || type.Interfaces.Any(it => marks.Contains(it.InterfaceType.FullName)));
+
+    /// <summary>Returns a type and its base classes, except those of .NET.</summary>
+    private TypeDefinition[] LineageOf(TypeReference? type) =>
+        type is null || (type.Scope != module && type.Namespace.Split('.')[0] == "System") ? []
+        : _lineages.TryGetValue(type, out var known) ? known
+        : _lineages[type] = type.TryResolve() is { } found ? [found, .. LineageOf(found.BaseType)] : [];
+
+    private Instruction CallTo(string name) =>
+        Create(OpCodes.Call, module.ImportReference(replacements.MethodOf(typeof(Interception), name)));
+}

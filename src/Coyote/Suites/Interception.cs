@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Rewriting;
+using Reference.Coyote.Harnesses;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Suites;
+
+/// <summary>The constructors, tests and teardowns of a rewritten test class begin with a call to this class.</summary>
+[StackTraceHidden]
+internal static class Interception
+{
+    /// <summary>The teardowns that we have run in the framework's place, by their instance or static class.</summary>
+    private static readonly ConditionalWeakTable<object, List<MethodInfo>> Done = [];
+
+    private static readonly AsyncLocal<bool> IsOurCall = new();
+
+    /// <summary>A lock keeps apart only the tasks of one run, so tests that share a static one must take turns.
+    /// </summary>
+    private static readonly Lock Turn = new();
+
+    /// <summary>Returns what the method must return at once, or null if its body is to run.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static StrongBox<object?>? Enter(
+        object? instance, RuntimeMethodHandle handle, RuntimeTypeHandle owner, object?[]? arguments)
+    {
+        if (IsOurCall.Value || Run.Current is not null) return null;
+        var called = MethodBase.GetMethodFromHandle(handle, owner)!;
+        var type = instance?.GetType() ?? called.DeclaringType!;
+        if (called is not MethodInfo method)
+        {
+            Lifecycle.Constructions.TryAdd(instance!, new((ConstructorInfo)called, arguments!));
+            return null;
+        }
+        if (Done.TryGetValue(instance ?? type, out var done) && done.RemoveAll(method.HasSameMetadataDefinitionAs) > 0)
+            return new(Completed(method.ReturnType, null));
+        if (SettingsOf(method, type) is not { } settings || Harness.Of(method) is not { } harness) return null;
+
+        // A test that another test calls is a part of that one.
+        if (new StackFrame(2).GetMethod()?.DeclaringType is { } caller
+            && RewritingEngine.IsAssemblyRewritten(caller.Assembly)) return null;
+
+        var lifecycle = new Lifecycle(harness, instance, method, arguments);
+        var test = new MarkedTest(settings, harness, lifecycle);
+        if (test.IsLeftToFramework()) return null;
+        try
+        {
+            IsOurCall.Value = true;
+            lock (Turn) test.Judge();
+            return new(Completed(method.ReturnType, lifecycle.Result));
+        }
+        finally
+        {
+            IsOurCall.Value = false;
+            Done.AddOrUpdate(instance ?? type, [.. harness.TearDownsOf(type).Where(it => !it.IsStatic)]);
+            foreach (var statics in harness.TearDownsOf(type).Where(it => it.IsStatic).GroupBy(it => it.DeclaringType!))
+                Done.AddOrUpdate(statics.Key, [.. statics]);
+        }
+    }
+
+    public static object? ResultOf(StrongBox<object?> result) => result.Value;
+
+    private static UnderCoyoteAttribute? SettingsOf(MethodInfo method, Type type) =>
+        method.GetCustomAttribute<UnderCoyoteAttribute>() ?? SettingsOf(type);
+
+    private static UnderCoyoteAttribute? SettingsOf(Type type) => type.GetCustomAttribute<UnderCoyoteAttribute>()
+        ?? (type.IsNested ? SettingsOf(type.DeclaringType!) : type.Assembly.GetCustomAttribute<UnderCoyoteAttribute>());
+
+    private static object? Completed(Type type, object? result) => type.Name switch
+    {
+        "Void" => null,
+        "Task" => Task.CompletedTask,
+        "Task`1" => typeof(Task).GetMethod(nameof(Task.FromResult))!.MakeGenericMethod(type.GenericTypeArguments)
+            .Invoke(null, [result]),
+        "ValueTask`1" => type.GetConstructor(type.GenericTypeArguments)!.Invoke([result]),
+        _ => result ?? (type.IsValueType ? Activator.CreateInstance(type) : null),
+    };
+}

@@ -1,0 +1,21 @@
+namespace Reference.Coyote;
+
+/// <summary>Runs existing tests of xunit, NUnit or MSTest many times, each time with another order of their tasks, and
+/// with their own setup and teardown. On a class or an assembly it applies to all its tests, and the nearest attribute
+/// wins. A test that Coyote can't control runs once without it, and says why.</summary>
+[AttributeUsage(AttributeTargets.Method | AttributeTargets.Class | AttributeTargets.Assembly)]
+public sealed class UnderCoyoteAttribute : Attribute
+{
+    /// <summary>The most orders to try for each test, and for each row of a theory. The default is 1,000.</summary>
+    public int Runs { get; set; } = 1000;
+
+    /// <summary>After this time, a test begins no further run. The default is 5.</summary>
+    public double Seconds { get; set; } = 5;
+
+    /// <summary>Whether to judge as <see cref="CoyoteTest"/> does: tasks can stall while timers expire, and a test
+    /// fails if it leaves an exception unobserved or can't be explored.</summary>
+    public bool Strict { get; set; }
+
+    /// <summary>If set, the tests run without Coyote, for this reason.</summary>
+    public string? Exclude { get; set; }
+}

@@ -1,0 +1,149 @@
+using Microsoft.Coyote.Runtime;
+using Xunit;
+#if XUNIT3
+using LifetimeTask = System.Threading.Tasks.ValueTask;
+#else
+using Xunit.Abstractions;
+using LifetimeTask = System.Threading.Tasks.Task;
+#endif
+
+namespace Marked;
+
+public class WithXunit
+{
+    private static readonly Counter Shared = new(0);
+    private readonly Counter _counter = new(0);
+
+    public static TheoryData<Counter, int> Counters => new() { { new(1), 3 }, { new(2), 4 } };
+
+    public static TheoryData<List<int>> Lists() => new() { new List<int> { 1, 1 }, new List<int> { 2, 2 } };
+
+    [Fact]
+    public async Task Explored_with_a_new_instance_for_each_run() => Assert.Equal(2, await _counter.AddTwo());
+
+    [Fact, UnderCoyote(Seconds = 600)]
+    public async Task Failed_by_a_lost_update() => Assert.Equal(2, await _counter.AddTwoInARace());
+
+    [Fact, UnderCoyote(Seconds = 600)]
+    public Task Failed_by_a_deadlock()
+    {
+        return Task.WhenAll(Nested(this, _counter), Nested(_counter, this));
+
+        static Task Nested(object outer, object inner) => Task.Run(() =>
+        {
+            lock (outer)
+                lock (inner) Monitor.Pulse(inner);
+        });
+    }
+
+    [Fact]
+    public static void Sequential_without_tasks() => Assert.Equal(2, Counters.Count());
+
+    [Theory, MemberData(nameof(Counters))]
+    public async Task Explored_with_new_MemberData(Counter counter, int sum) =>
+        Assert.Equal(sum, await counter.AddTwo());
+
+    [Theory, MemberData(nameof(Lists))]
+    public Task Explored_if_rows_differ_only_inside(List<int> list) => Task.Run(() => Assert.Equal(list[0]++, list[1]));
+
+    [Theory, InlineData(new[] { 1 }, "a"), InlineData(new[] { 1 }, 2)]
+    public Task Explored_with_a_type_parameter_and_a_new_array<T>(int[] numbers, T value) =>
+        Task.Run(() => Assert.Equal((1, typeof(T)), (numbers[0]++, value!.GetType())));
+
+    [Fact]
+    public async Task Explored_if_it_sleeps_to_wait_and_ignores_an_exception()
+    {
+        var task = Task.Run(() => throw new IOException());
+        await Task.Delay(50);
+        Assert.True(task.IsCompleted);
+    }
+
+    [Fact, UnderCoyote(Strict = true)]
+    public Task Failed_if_Strict_and_it_sleeps() => Explored_if_it_sleeps_to_wait_and_ignores_an_exception();
+
+    [Fact, UnderCoyote(Strict = true)]
+    public void Failed_if_Strict_and_uncontrolled() => Counter.UsePlinq();
+
+    [Fact, UnderCoyote(Runs = int.MaxValue, Seconds = 0.1)]
+    public async Task Explored_until_the_time_is_up() => Assert.Equal(2, await _counter.AddTwo());
+
+    [Fact]
+    public async Task Not_explored_if_it_passes_only_once() => Assert.Equal(2, await Shared.AddTwo());
+
+    [Fact]
+    public void Not_explored_if_it_passes_only_without_Coyote() => Assert.Null(Operation.CreateNext());
+
+    [Fact]
+    public void Excluded_if_it_has_its_own_search() =>
+        Assert.True(CoyoteTest.Explore(() => new Counter(0).AddTwo()).IsComplete);
+
+    [Fact, UnderCoyote(Exclude = "It calls another test.")]
+    public async Task Excluded_with_the_test_that_it_calls()
+    {
+        await Explored_with_a_new_instance_for_each_run();
+        Assert.Equal(4, await _counter.AddTwo());
+    }
+
+    public abstract class Lifetime<T> : IAsyncLifetime
+    {
+        private static int _alive;
+        private Counter? _counter;
+        private int _sum;
+
+        public async LifetimeTask InitializeAsync()
+        {
+            Assert.Equal(1, ++_alive);
+            _counter = await Task.Run(() => new Counter(0));
+        }
+
+        public async LifetimeTask DisposeAsync()
+        {
+            await Task.Yield();
+            Assert.Equal((0, 2), (--_alive, _sum));
+        }
+
+        [Fact]
+        public async Task Explored_with_one_teardown_for_each_setup() => _sum = await _counter!.AddTwo();
+
+        [Fact, UnderCoyote(Seconds = 600)]
+        public async Task Failed_in_the_teardown() => _sum = await _counter!.AddTwoInARace();
+
+        [Fact]
+        public async Task Not_explored_but_torn_down_and_run_once()
+        {
+            Counter.UsePlinq();
+            _sum = await _counter!.AddTwo();
+        }
+    }
+
+    public class Inherited : Lifetime<string>;
+
+    public class Fixture
+    {
+        public Counter Counter { get; } = new(0);
+    }
+
+    public sealed class Database : IDisposable
+    {
+        public static bool IsDropped { get; private set; }
+
+        public void Dispose() => IsDropped = true;
+    }
+
+    [Collection("A collection without a definition")]
+    public class Fixtures(Fixture fixture, Database database, ITestOutputHelper output)
+        : IClassFixture<Fixture>, IClassFixture<Database>
+    {
+        [Fact]
+        public async Task Explored_with_a_new_class_fixture_unless_that_is_disposable()
+        {
+            output.WriteLine($"{database}");
+            Assert.Equal((2, false), (await fixture.Counter.AddTwo(), Database.IsDropped));
+        }
+
+        [Fact]
+        public void Sequential_and_in_a_collection_that_runs_alone() => Assert.Equal([true, true],
+            GetType().Assembly.GetTypes().SelectMany(type => type.GetCustomAttributes(inherit: false))
+                .OfType<CollectionDefinitionAttribute>().Select(collection => collection.DisableParallelization));
+    }
+}
