@@ -65,9 +65,9 @@ internal sealed class Deepening
     private IDecider Next =>
         _states ?? (IDecider)(_all is not null && (_limits.Trees != Trees.Both || IsTurnOfAll) ? _all : _bounded);
 
-    /// <summary>The two searches alternate at first, which finds most bugs. The bounded one gets the last third of the
-    /// runs.</summary>
-    private bool IsTurnOfAll => _runs < _limits.Runs / 3 * 2 && (_runs % 2 == 0 || _runs >= SharedRuns);
+    /// <summary>The two searches alternate at first, which finds most bugs, and then the bounded one gets every third
+    /// run. The limit of runs has no say, so raising it never finds a bug later.</summary>
+    private bool IsTurnOfAll => _runs < SharedRuns ? _runs % 2 == 0 : _runs % 3 > 0;
 
     /// <summary>Returns a failing run, with the fewest preemptions that can be found within the run limit.</summary>
     public Failure? Run()
