@@ -17,6 +17,8 @@ internal sealed record Failure(Plan Plan, string Bug, Run? Run)
     public string Kind => Bug.StartsWith("Deadlock", StringComparison.Ordinal) ? "Deadlock"
         : Regex.Replace(Bug.Split('\n')[0], @"\d+", "") + Regex.Match(Bug, @":line \d+").Value;
 
+    public bool HasHung => Bug.StartsWith("Potential deadlock", StringComparison.Ordinal);
+
     public bool IsUncontrolled => Regex.IsMatch(Bug, "^Potential deadlock|is not intercepted and controlled");
 }
 
@@ -29,9 +31,12 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
 
     private const uint WarmingRuns = 100;
 
-    private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesWhileSearching = 2000;
+    private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesOfFirstRun = 2000;
 
     private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
+
+    /// <summary>By whether the runs look for races.</summary>
+    private readonly Dictionary<bool, RunLength> _lengths = new() { [false] = default, [true] = default };
 
     private Run? _last;
     private bool _isTimed;
@@ -94,9 +99,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     public Failure? Explore(Plan plan, Func<IDecider> decider, Func<Execution, bool> goesOn) =>
         Try(plan, uint.MaxValue, decider: decider, goesOn: goesOn);
 
-    /// <summary>Repeats a run that was too long to be recorded during the search.</summary>
+    /// <summary>Repeats a failed run to record its lines, which would slow the search down.</summary>
     public Failure WithReport(Failure failure) =>
-        failure is { Run.Report: null, IsUncontrolled: false } && Replay(failure.Plan) is { } again
+        failure is { Run.Report: null, HasHung: false } && Replay(failure.Plan) is { } again
             && again.Kind == failure.Kind ? again : failure;
 
     private Failure? Repeat(Plan plan) =>
@@ -114,7 +119,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     }
 
     private Failure? Try(Plan first, uint runs = 1, bool isSample = false, uint? mostSteps = null,
-        long mostLines = LinesWhileSearching, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null,
+        long mostLines = 0, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null,
         Func<bool>? isLate = null)
     {
         var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
@@ -124,7 +129,11 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         if (decider is not null) WithoutCoyotesSwitches(configuration);
 
         var (plan, stall) = (first, ClockSettings.LongestStallOf(configuration));
-        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall, new(mostLines),
+        using var workers = Workers.RentFor(configuration);
+
+        // Only the first run initializes static fields, so its failure may be one that can't be replayed.
+        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall,
+            new(Runs == 0 ? Math.Max(mostLines, LinesOfFirstRun) : mostLines),
             decider is null ? null : run => new(run, decider(), switches.Memory)));
         using var engine = create(first.ApplyTo(configuration, runs));
         Steering.Install(engine, drawsValues: decider is not null);
@@ -147,7 +156,14 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     private Plan Informed(Plan plan)
     {
         _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
-        return plan with { IsSlow = plan.MayBeSlow && !_isTimed, Spins = _last?.Clock?.Pace.Spins ?? [] };
+        if (_last is { Plan: var last, Strategy.Length: var length })
+            _lengths[last.LooksForRaces] = _lengths[last.LooksForRaces].After(length, last.HasPriorities);
+        return plan with
+        {
+            IsSlow = plan.MayBeSlow && !_isTimed,
+            Spins = _last?.Clock?.Pace.Spins ?? [],
+            Length = _lengths[plan.LooksForRaces],
+        };
     }
 
     /// <summary>An exhaustive search has its own switches before these calls.</summary>

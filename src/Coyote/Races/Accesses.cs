@@ -11,7 +11,7 @@ namespace Reference.Coyote.Races;
 /// at its first accesses, and then ever more rarely.</remarks>
 internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
 {
-    private const int Sites = 4096, FirstAccesses = 32, MostSwitches = 10_000;
+    private const int Sites = 4096, FirstAccesses = 32, MostSwitches = 10_000, MostSwitchesAlone = 2000;
 
     /// <summary>In any run, a site switches at least this often. Otherwise a task could spin on a flag for ever.
     /// </summary>
@@ -23,8 +23,8 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     [ThreadStatic] private static Accesses? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
 
-    private readonly uint[] _accesses = new uint[Sites];
-    private int _switches;
+    private readonly uint[] _accesses = new uint[Sites], _accessesAlone = new uint[Sites];
+    private int _switches, _switchesAlone;
     private Random? _dice;
 
     public sealed record Wanted(bool Memory, bool Collections);
@@ -59,10 +59,7 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     /// <summary>Rewritten code calls this before it reads or writes memory that other tasks may see.</summary>
     public static void Before(int site, string? intent = null)
     {
-        if (Current is not { } run || run.Chooses(site, run.SamplesMemory) is null) return;
-        Notes.Intends(intent);
-        Operation.ScheduleNext();
-        Notes.Intends(null);
+        if (Current is { } run && run.Chooses(site, run.SamplesMemory)) Run.Current!.StepBefore(intent);
     }
 
     /// <summary>A static constructor holds a lock of the runtime, so nothing may interrupt it.</summary>
@@ -76,19 +73,22 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
         if (--ExploredThread.Initializers == 0 && OfThread is not null) SchedulingPoint.Resume();
     }
 
-    /// <summary>Decides whether to switch at this access, and if so returns the caller's stack.</summary>
-    public StackTrace? Chooses(int site, bool isWanted)
+    /// <summary>Decides whether this access is a step. What a task does while no other can run, such as starting a
+    /// host, is counted apart, so that it doesn't use up the steps for a later race.</summary>
+    public bool Chooses(int site, bool isWanted)
     {
-        var count = ++_accesses[site & (Sites - 1)];
+        owner.Site = site;
+        var isAlone = owner.IsAlone && !owner.IsFirstEdition;
+        var count = ++(isAlone ? _accessesAlone : _accesses)[site & (Sites - 1)];
+        ref var switches = ref isAlone ? ref _switchesAlone : ref _switches;
         var isDue = count % LongestSpin == 0;
-        if (!isDue && (!isWanted || _switches >= MostSwitches)) return null;
-        if (Internals.IsInsideCoyote) return null;
+        if (!isDue && (!isWanted || switches >= (isAlone ? MostSwitchesAlone : MostSwitches))) return false;
+        if (Internals.IsInsideCoyote) return false;
         if (isDue) owner.Clock?.Pace.Spend(Pace.OfLongLoop);
-        if (!isDue && count > FirstAccesses && Dice.NextInt64(count) >= FirstAccesses) return null;
+        if (!isDue && count > FirstAccesses && Dice.NextInt64(count) >= FirstAccesses) return false;
 
-        _switches++;
-        var stack = new StackTrace();
-        return RealLocks.MayBeHeldBy(stack) ? null : stack;
+        switches++;
+        return (owner.Execution is null && !owner.IsFirstEdition) || !RealLocks.MayBeHeldBy(new StackTrace());
     }
 
     private Random Dice => _dice ??= new(owner.DrawDice());

@@ -4,7 +4,6 @@ using System.Diagnostics;
 using System.Linq.Expressions;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
-using Microsoft.Coyote.Runtime;
 using Microsoft.Coyote.Specifications;
 using Reference.Coyote.Runs;
 
@@ -63,9 +62,9 @@ internal sealed class Overlaps
                 && !Internals.IsInsideCoyote) Fail(other, new(collection, call, writes, new()));
         }
         var explored = ExploredThread.Current;
-        var stack = explored is null ? run.Chooses(site, isWanted: true) : null;
-        if (explored is null && stack is null) return;
+        if (explored is null && !run.Chooses(site, isWanted: true)) return;
 
+        var stack = explored is null && !Run.Current!.Story.HasEnded ? new StackTrace() : null;
         var visit = new Visit(collection, call, writes, stack);
         ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.Add(visit));
         if (explored is not null)
@@ -76,9 +75,7 @@ internal sealed class Overlaps
         }
         try
         {
-            Notes.Intends($"finishes {call}");
-            Operation.ScheduleNext();
-            Notes.Intends(null);
+            Run.Current!.StepBefore($"finishes {call}");
         }
         finally
         {

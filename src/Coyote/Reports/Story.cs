@@ -41,7 +41,7 @@ internal sealed class Story(long mostLines)
 
     public bool HasStalled { get; private set; }
 
-    public bool HasEnded { get; private set; }
+    public bool HasEnded { get; private set; } = mostLines == 0;
 
     public Activity Begin(object operation, ulong id, bool isTimer)
     {
@@ -94,6 +94,7 @@ internal sealed class Story(long mostLines)
     public void Resume(Activity activity, object operation)
     {
         activity.Resume(operation);
+        _onOperation[operation] = activity;
         _suspended.Remove(activity);
         activity.IsOvertaken = true;
         Turn(activity);

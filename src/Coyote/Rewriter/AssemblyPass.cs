@@ -30,6 +30,7 @@ internal static class AssemblyPass
             if (announces || method.Name == ".cctor") new AccessPass(method.Body, replacements).Run();
             new TaskPass(method.Body, replacements, isPackage).Run();
             if (isPackage) new PackagePass(method.Body, replacements).Run();
+            ThreadStatePass.Run(method.Body, replacements);
             new MethodPass(method.Body, replacements).Run();
         }
         AllowAccessToReplacements(module);
@@ -46,7 +47,7 @@ internal static class AssemblyPass
 
     /// <summary>The replacements are internal. The runtime lets an assembly call them if it has this attribute, which
     /// each assembly must declare for itself.</summary>
-    private static void AllowAccessToReplacements(ModuleDefinition module)
+    public static void AllowAccessToReplacements(ModuleDefinition module)
     {
         const string Namespace = "System.Runtime.CompilerServices", Name = "IgnoresAccessChecksToAttribute";
         var type = module.GetType(Namespace, Name) ?? Declare(module, Namespace, Name);

@@ -41,6 +41,7 @@ internal static class Program
             else rewriting.Rewrite(name, isPackage: false);
         }
         cache.DropUnused();
+        rewriting.WriteRuntimeTo(folder);
         manifest.Prefer(cache.Provided.Where(Frameworks.Contain), folder);
     }
 }

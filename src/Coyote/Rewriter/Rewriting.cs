@@ -61,6 +61,8 @@ internal sealed class Rewriting : IDisposable
         _rewritten.Add(info);
     }
 
+    public void WriteRuntimeTo(string folder) => RuntimePass.WriteTo(folder, _replacements);
+
     public void Dispose()
     {
         _replacements.Dispose();

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
@@ -14,12 +15,14 @@ internal static class Internals
     private const string Op = "Microsoft.Coyote.Runtime.ControlledOperation, Microsoft.Coyote";
     public const BindingFlags Any =
         BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
-    private const int PausedOnDelay = 3, Completed = 7;
+    private const int Enabled = 1, PausedOnDelay = 3, Completed = 7;
 
     public static readonly Type OperationType = Type.GetType(Op, throwOnError: true)!;
 
-    private static readonly FieldInfo Status = OperationType.GetField("Status", Any)!;
+    private static readonly StatusField StatusOf = CompileStatusField();
     private static readonly FieldInfo Executing = Type.GetType(Runtime)!.GetField("ExecutingOperation", Any)!;
+
+    private delegate ref int StatusField(object operation);
 
     public static object? OperationOfThread => Executing.GetValue(null);
 
@@ -32,10 +35,12 @@ internal static class Internals
 
     public static IDictionary OperationsOf(ICoyoteRuntime runtime) => (IDictionary)Member(runtime, "OperationMap")!;
 
-    public static bool HasEnded(object operation) => (int)Status.GetValue(operation)! == Completed;
+    public static bool HasEnded(object operation) => StatusOf(operation) == Completed;
+
+    public static void Enable(object operation) => StatusOf(operation) = Enabled;
 
     public static bool CanGoOn(object operation) =>
-        TryEnable(operation) || (IsPaused(operation) && (int)Status.GetValue(operation)! == PausedOnDelay);
+        TryEnable(operation) || (IsPaused(operation) && StatusOf(operation) == PausedOnDelay);
 
     /// <summary>Blocks the caller. Coyote ends every pause when the run is over, and then this throws.</summary>
     public static void PauseUntil(Func<bool> condition)
@@ -98,6 +103,30 @@ internal static class Internals
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "Configuration")]
     public static extern ref Configuration ConfigurationOf([UnsafeAccessorType(Runtime)] object runtime);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_ParentId")]
+    public static extern ulong ParentOf([UnsafeAccessorType(Op)] object operation);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "SyncEvent")]
+    public static extern ref ManualResetEventSlim EventOf([UnsafeAccessorType(Op)] object operation);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "CompletionSource")]
+    public static extern ref TaskCompletionSource<bool> EndOf([UnsafeAccessorType(Runtime)] object runtime);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    public static extern void StartMonitoringDeadlocks([UnsafeAccessorType(Runtime)] object runtime);
+
+    /// <summary>An <c>UnsafeAccessor</c> can't return a field whose type is internal.</summary>
+    private static StatusField CompileStatusField()
+    {
+        var method = new DynamicMethod("Status", typeof(int).MakeByRefType(), [typeof(object)], OperationType);
+        var code = method.GetILGenerator();
+        code.Emit(OpCodes.Ldarg_0);
+        code.Emit(OpCodes.Castclass, OperationType);
+        code.Emit(OpCodes.Ldflda, OperationType.GetField("Status", Any)!);
+        code.Emit(OpCodes.Ret);
+        return method.CreateDelegate<StatusField>();
+    }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern void RegisterKnownControlledTask([UnsafeAccessorType(Runtime)] object runtime, Task task);

@@ -18,6 +18,7 @@ internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
 
     private TimeSpan _stride = FirstStride;
     private long _effort, _reads;
+    private bool _hasLongLoop;
 
     /// <inheritdoc cref="Plan.Spins"/>
     public ImmutableSortedSet<TimeSpan> Spins { get; private set; } = spins;
@@ -29,7 +30,10 @@ internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
     public bool IsOutOfPatience(TimeSpan length) =>
         _effort >= LaterPatience && (_effort >= FirstPatience / (Spins.Count + 1) || Spins.Contains(length));
 
-    public void Spend(int effort) => _effort += effort;
+    /// <summary>Whether a task that had to wait much longer for its turn could miss a timeout.</summary>
+    public bool NeedsFairness => _hasLongLoop || !Spins.IsEmpty || _effort > FirstPatience / 2;
+
+    public void Spend(int effort) => (_effort, _hasLongLoop) = (_effort + effort, _hasLongLoop || effort == OfLongLoop);
 
     public void Read()
     {

@@ -1,19 +1,26 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Microsoft.Coyote;
+using static Reference.Coyote.Runs.Strategy;
 
 namespace Reference.Coyote.Runs;
 
 /// <summary>All that decides a run. Its text is the value of <c>COYOTE_REPLAY</c>.</summary>
-/// <remarks>Both strategies remember nothing of earlier runs. <c>random</c> picks any task at each step.
-/// <c>probabilistic</c> mostly stays with one, and so lets it get far ahead.</remarks>
 internal sealed partial record Plan(string Strategy, uint Seed)
 {
-    private const string Random = "random", Probabilistic = "probabilistic", All = "all";
+    private const string All = "all";
+    private const uint FirstSeries = 4, LongestSeries = 32;
 
     /// <summary>Runs with a higher seed also switch tasks at accesses to memory and collections. The others switch only
     /// where code synchronizes, so they have fewer orders, and are likelier to hit a rare one among them.</summary>
     private const uint LastCoarseSeed = 1_000_000;
+
+    /// <summary>The runs with priorities follow a fair one, from which they learn how long a run is.</summary>
+    private static readonly (string Strategy, uint FirstSeed)[] Mix =
+    [
+        (Uniform, LastCoarseSeed + 1), (Uniform, 1), (Pct, LastCoarseSeed + 1), (Pos, LastCoarseSeed + 1),
+        (Probabilistic, LastCoarseSeed + 1), (Pct, 1), (Pos, 1), (Probabilistic, 1),
+    ];
 
     /// <summary>A name without <c>:v2</c> keeps the switches between tasks of the release that has printed it.
     /// </summary>
@@ -33,6 +40,9 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>Whether the run has the long <see cref="Runs.Stalls"/> too.</summary>
     public bool IsSlow { get; init; }
 
+    /// <summary>What a strategy with priorities expects, by the runs before this one.</summary>
+    public RunLength Length { get; init; }
+
     /// <summary>The seed that decides where long loops switch, unless the strategy draws it.</summary>
     public int? Dice { get; init; }
 
@@ -44,6 +54,8 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     public bool IsExhaustive => Strategy == All;
 
+    public bool HasPriorities => Strategy is Pct or Pos;
+
     public bool LooksForRaces => Seed > LastCoarseSeed;
 
     /// <summary>If every run stalled, hardly any would finish its work within a short timeout.</summary>
@@ -51,16 +63,20 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     public bool MayBeSlow => Seed % 4 == 3;
 
-    private string Rules => !IsFirstEdition ? ":v2" : SwitchesAtCalls && LooksForRaces && !IsExhaustive ? ":calls" : "";
-
-    /// <summary>Divides the runs into series with consecutive seeds.</summary>
-    public static IEnumerable<(Plan First, uint Runs)> SeriesOf(uint runs) => new (Plan, uint Runs)[]
+    /// <summary>Divides the runs into series with consecutive seeds. The strategies take turns, in an order that
+    /// doesn't depend on the number of runs, so more runs never find a bug later.</summary>
+    public static IEnumerable<(Plan First, uint Runs)> SeriesOf(uint runs)
     {
-        (new(Random, LastCoarseSeed + 1), (runs + 3) / 4),
-        (new(Random, 1), (runs + 1) / 4),
-        (new(Probabilistic, LastCoarseSeed + 1), (runs + 2) / 4),
-        (new(Probabilistic, 1), runs / 4),
-    }.Where(series => series.Runs > 0);
+        for (uint done = 0, length = FirstSeries; ; done += length, length = Math.Min(2 * length, LongestSeries))
+        {
+            foreach (var (strategy, firstSeed) in Mix)
+            {
+                yield return (new(strategy, firstSeed + done), Math.Min(length, runs));
+                if (runs <= length) yield break;
+                runs -= length;
+            }
+        }
+    }
 
     public static Plan Parse(string name)
     {
@@ -71,36 +87,41 @@ internal sealed partial record Plan(string Strategy, uint Seed)
             || (parts["dice"].Success && !int.TryParse(parts["dice"].Value, out dice)))
         {
             throw new InvalidOperationException($"COYOTE_REPLAY is '{name}', which names no run. "
-                + $"Copy it from the failure, as in {Random}:12 or {Probabilistic}:7.");
+                + $"Copy it from the failure, as in {Uniform}:12 or {Probabilistic}:7.");
         }
         var detours = parts["step"].Captures.Zip(parts["to"].Captures,
             (step, to) => new Detour(int.Parse(step.Value), ulong.Parse(to.Value)));
         return new(parts["strategy"].Value, seed)
         {
-            HasClock = parts["time"].Success || isExhaustive,
-            IsFirstEdition = parts["rules"].Value != ":v2",
-            SwitchesAtCalls = parts["rules"].Success || isExhaustive,
+            HasClock = parts["time"].Success || isExhaustive || parts["v2"].Success,
+            IsFirstEdition = !parts["v2"].Success,
+            SwitchesAtCalls = parts["calls"].Success || isExhaustive || parts["v2"].Success,
             IsSlow = parts["time"].Value == "slow",
             Spins = [.. parts["spin"].Captures.Select(length => TimeSpan.FromMilliseconds(long.Parse(length.Value)))],
+            Length = parts["length"].Captures.Select(it => int.Parse(it.Value)).ToArray() is [var a, var b, var c]
+                ? new(a, b, c)
+                : default,
             Dice = parts["dice"].Success ? dice : null,
             Detours = parts["short"].Success || isExhaustive ? [.. detours] : null,
         };
     }
 
-    public override string ToString() => (IsExhaustive ? All + Rules + (IsSlow ? ":slow" : "")
-        : $"{Strategy}:{Seed}{Rules}"
+    public override string ToString() => (IsExhaustive ? All + (IsSlow ? ":slow" : "")
+        : $"{Strategy}:{Seed}" + (SwitchesAtCalls && LooksForRaces ? ":calls" : "")
+            + (HasPriorities && Detours is null ? $":of{Length}" : "")
             + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
             + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
             + (Detours is null ? "" : $":short{Dice}"))
-        + string.Concat(Detours?.Select(it => $"-{it.Step}.{it.To}") ?? []);
+        + string.Concat(Detours?.Select(it => $"-{it.Step}.{it.To}") ?? []) + (IsFirstEdition ? "" : ":v2");
 
+    /// <summary>Coyote's own strategy draws the values, and chooses the steps of the first edition.</summary>
     public Configuration ApplyTo(Configuration configuration, uint runs) =>
         (Strategy == Probabilistic ? configuration.WithProbabilisticStrategy() : configuration.WithRandomStrategy())
         .WithRandomGeneratorSeed(Seed).WithTestingIterations(runs).WithTestIterationsRunToCompletion(false);
 
-    [GeneratedRegex("^((?<strategy>random|probabilistic):(?<seed>[0-9]+)(?<rules>:calls|:v2)?(:(?<time>clock|slow))?"
-        + "(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?|(?<strategy>all)(?<rules>:v2)?"
-        + "(:(?<time>slow))?)"
-        + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*$")]
+    [GeneratedRegex("^((?<strategy>random|probabilistic|(pct|pos)(?=.*:v2)):(?<seed>[0-9]+)(?<calls>:calls)?"
+        + @"(:of(?<length>[0-9]{1,9})(\.(?<length>[0-9]{1,9})){2})?(:(?<time>clock|slow))?"
+        + "(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?|(?<strategy>all)(:(?<time>slow))?)"
+        + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*(?<v2>:v2)?$")]
     private static partial Regex Name();
 }

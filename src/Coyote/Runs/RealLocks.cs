@@ -21,7 +21,7 @@ internal static class RealLocks
     [field: ThreadStatic]
     public static bool IsResolving { get; private set; }
 
-    /// <param name="countsCancel">Sampled runs don't switch in a token's callbacks, which saved names rely on.</param>
+    /// <param name="countsCancel">Sampled runs of the first edition don't switch in a token's callbacks.</param>
     public static bool MayBeHeldBy(StackTrace stack, bool countsCancel = true)
     {
         var isInLazy = false;

@@ -29,7 +29,7 @@ internal sealed class Route(IReadOnlyList<Detour>? planned)
     public int Steps { get; private set; }
 
     /// <summary>Returns the operation that must run next, or null to leave that to the strategy.</summary>
-    public object? Choose(IEnumerable<object> enabled, object current, ulong? clock)
+    public object? Choose(List<object> enabled, object current, ulong? clock)
     {
         Arrive(current);
         Steps++;
@@ -38,7 +38,8 @@ internal sealed class Route(IReadOnlyList<Detour>? planned)
         // Whether an operation must wait depends on the others, so such steps don't count as its own.
         var before = _ownSteps.GetValueOrDefault(from);
         var ownStep = enabled.Contains(current) ? _ownSteps[from] = before + 1 : -before;
-        var plain = enabled.MinBy(it => IdOf(it) == clock ? ulong.MaxValue : it == current ? 0 : IdOf(it) + 1)!;
+        var plain = ownStep > 0 && IdOf(current) != clock ? current
+            : enabled.MinBy(it => IdOf(it) == clock ? ulong.MaxValue : IdOf(it))!;
         _open = (plain, from, ownStep);
         if (_planned is null) return null;
         if (_planned[(from, ownStep)].Concat(_planned[(null, Steps)]).FirstOrDefault() is not { } detour) return plain;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
@@ -12,18 +13,21 @@ internal sealed class Run
     private static readonly ConditionalWeakTable<Configuration, Func<ICoyoteRuntime, Run>> Starters = [];
     private static readonly ConditionalWeakTable<ICoyoteRuntime, Run> Started = [];
 
-    // Coyote gives each operation a new thread, so a thread belongs to one run, or to none, for all its life.
+    // Each operation has a new thread, or a worker that has cleared these.
     [ThreadStatic] private static Run? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
 
     private readonly Plan _plan;
     private int? _dice;
+    private bool _isAtAccess;
+    private string? _intent;
 
     public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan? longestStall, Story story,
         Func<Run, Execution>? explore = null)
     {
         (Runtime, _plan, Story, Execution) = (runtime, plan, story, explore?.Invoke(this));
         Route = new(Execution is null ? plan.Detours : null);
+        if (plan is { IsFirstEdition: false, IsExhaustive: false, Detours: null }) Strategy = new(plan);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
         if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
@@ -42,6 +46,15 @@ internal sealed class Run
     public ICoyoteRuntime Runtime { get; }
 
     public Route Route { get; }
+
+    /// <summary>Null if the run follows detours or an exhaustive search, or if Coyote chooses.</summary>
+    public Strategy? Strategy { get; }
+
+    /// <summary>The last instruction that rewritten code has announced.</summary>
+    public int Site { get; set; }
+
+    /// <summary>Whether only one operation could take the last step.</summary>
+    public bool IsAlone { get; private set; }
 
     public Story Story { get; }
 
@@ -81,12 +94,29 @@ internal sealed class Run
         return _dice ??= _plan.Dice ?? drawn;
     }
 
+    /// <summary>Takes a step before an access, unless the caller turns out to be under a real lock.</summary>
+    public void StepBefore(string? intent)
+    {
+        Notes.Intends(intent);
+        (_isAtAccess, _intent) = (!IsFirstEdition, intent);
+        Operation.ScheduleNext();
+        (_isAtAccess, _intent) = (false, null);
+        Notes.Intends(null);
+    }
+
     /// <inheritdoc cref="Route.Choose"/>
     public object? Step(List<object> enabled, object current)
     {
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
         Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
-        return Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current);
+        var next = Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current)
+            ?? Strategy?.Choose(enabled, current, Site, _intent, Clock?.Pace.NeedsFairness == true);
+
+        // A stack trace costs more than all else in a step, so only a switch takes one.
+        if (_isAtAccess && Execution is null && next != current
+            && RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)) next = current;
+        (IsAlone, _isAtAccess, _intent) = (enabled.Count == 1, false, null);
+        return next;
     }
 
     /// <summary>Writes the report at once, because Coyote then unwinds the tasks, which frees their locks.</summary>

@@ -8,6 +8,8 @@ namespace Reference.Coyote.Runs;
 /// the choice. Their interface is internal, so only a proxy can implement it.</summary>
 internal class Steering : DispatchProxy
 {
+    private readonly object[] _chosen = (object[])Array.CreateInstance(Internals.OperationType, 1);
+
     /// <param name="drawsValues">Whether the run also takes the place of the strategy's random numbers.</param>
     public static void Install(TestingEngine engine, bool drawsValues)
     {
@@ -24,12 +26,11 @@ internal class Steering : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         if (args is [int count]) return Run.Current?.Execution?.Draw(count) ?? 0;
-        if (targetMethod?.Name == "get_Seed") return 0u;
+        if (args is [] && targetMethod?.Name == "get_Seed") return 0u;
         if (args is not [IEnumerable<object> enabled, { } current]) return null;
         if (Run.Current?.Step([.. enabled], current) is not { } next) return enabled;
 
-        var only = Array.CreateInstance(Internals.OperationType, 1);
-        only.SetValue(next, 0);
-        return only;
+        _chosen[0] = next;
+        return _chosen;
     }
 }

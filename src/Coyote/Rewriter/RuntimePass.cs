@@ -1,0 +1,61 @@
+using Microsoft.Coyote;
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Makes a copy of Coyote's runtime that gets its threads from <see cref="Workers"/>. That changes only the
+/// speed, so tests also work with the original.</summary>
+internal static class RuntimePass
+{
+    private static readonly Version KnownVersion = new(1, 7, 11, 0);
+
+    public static void WriteTo(string folder, ReplacementTable replacements)
+    {
+        var original = typeof(Configuration).Assembly;
+        if (original.GetName().Version != KnownVersion) return;
+        using var module = ModuleDefinition.ReadModule(original.Location);
+        if (module.AssemblyReferences.All(used => used.Name != typeof(Workers).Assembly.GetName().Name))
+        {
+            var types = module.Types.Where(type => type.Namespace == "Microsoft.Coyote.Runtime");
+            foreach (var method in types.SelectMany(type => type.Methods).Where(method => method.HasBody))
+                Redirect(method.Body, replacements);
+            AssemblyPass.AllowAccessToReplacements(module);
+        }
+        module.Write(Path.Join(folder, module.Name));
+    }
+
+    private static void Redirect(MethodBody body, ReplacementTable replacements)
+    {
+        foreach (var instruction in body.Instructions.ToArray())
+        {
+            if (instruction.Operand is not MethodReference call
+                || HookOf(body.Method, call) is not var (hook, arguments)) continue;
+            body.SimplifyMacros();
+            instruction.OpCode = OpCodes.Call;
+            instruction.Operand = body.Method.Module.ImportReference(replacements.MethodOf(typeof(Workers), hook));
+            body.Prepend(instruction, arguments.Select(load => Instruction.Create(load)));
+        }
+    }
+
+    /// <summary>Returns what replaces a call, and which of the caller's arguments that gets in addition.</summary>
+    private static (string, OpCode[])? HookOf(MethodDefinition caller, MethodReference call) =>
+        (caller.Name, call.DeclaringType.Name, call.Name) switch
+        {
+            (_, nameof(Thread), ".ctor") =>
+                (nameof(Workers.Create), [OpCodes.Ldarg_0, OpCodes.Ldarg_1, OpCodes.Ldarg_2]),
+            (_, nameof(Thread), "set_Name") => (nameof(Workers.Name), []),
+            (_, nameof(Thread), "Start") when !call.HasParameters =>
+                (nameof(Workers.Start), [OpCodes.Ldarg_0, OpCodes.Ldarg_2]),
+            (_, nameof(Thread), "Interrupt") => (nameof(Workers.Interrupt), [OpCodes.Ldarg_0]),
+            ("Signal", nameof(ManualResetEventSlim), "Set") => (nameof(Workers.Signal), []),
+            ("WaitSignal", nameof(ManualResetEventSlim), "Wait") => (nameof(Workers.Wait), []),
+            ("Dispose", nameof(ManualResetEventSlim), "Dispose") => (nameof(Workers.Close), []),
+            ("Exit", nameof(Monitor), "Exit") => (nameof(Workers.Exit), []),
+            (_, _, "StartMonitoringDeadlocks") => (nameof(Workers.Watch), []),
+            (_, nameof(Guid), "NewGuid") => (nameof(Workers.NewId), []),
+            _ => null,
+        };
+}

@@ -1,0 +1,42 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Keeps a thread from being reused once a method may have left state in it, or got hold of it.</summary>
+internal static class ThreadStatePass
+{
+    public static void Run(MethodBody body, ReplacementTable replacements)
+    {
+        foreach (var use in body.Instructions.Where(UsesThreadState).ToList())
+        {
+            var retire = replacements.MethodOf(typeof(Worker), nameof(Worker.RetireCaller));
+            body.SimplifyMacros();
+            body.Prepend(use, Instruction.Create(OpCodes.Call, body.Method.Module.ImportReference(retire)));
+        }
+    }
+
+    private static bool UsesThreadState(Instruction instruction) => instruction.Operand switch
+    {
+        MethodReference call when instruction.OpCode.Code is Code.Call or Code.Callvirt =>
+            (call.DeclaringType.Name, call.Name) is ("ThreadLocal`1", "get_Value" or "set_Value")
+                or (nameof(Thread), "get_CurrentThread" or nameof(Thread.SetData)),
+        FieldReference field when instruction.OpCode.Code is Code.Stsfld or Code.Ldsflda => IsThreadStatic(field),
+        _ => false,
+    };
+
+    private static bool IsThreadStatic(FieldReference field)
+    {
+        try
+        {
+            return field.Resolve() is { } known
+                && known.CustomAttributes.Any(it => it.AttributeType.Name == nameof(ThreadStaticAttribute));
+        }
+        catch (AssemblyResolutionException)
+        {
+            return true;
+        }
+    }
+}
