@@ -38,6 +38,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     /// <summary>By whether the runs look for races.</summary>
     private readonly Dictionary<bool, RunLength> _lengths = new() { [false] = default, [true] = default };
 
+    private readonly string _test = Callers.Test();
     private Run? _last;
     private bool _isTimed;
 
@@ -134,7 +135,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         // Only the first run initializes static fields, so its failure may be one that can't be replayed.
         Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall,
             new(Runs == 0 ? Math.Max(mostLines, LinesOfFirstRun) : mostLines),
-            decider is null ? null : run => new(run, decider(), switches.Memory)));
+            decider is null ? null : run => new(run, decider(), switches.Memory)) { Test = _test });
         using var engine = create(first.ApplyTo(configuration, runs));
         Steering.Install(engine, drawsValues: decider is not null);
         if (configuration.VerbosityLevel <= VerbosityLevel.Error
@@ -146,6 +147,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         {
             Runs++;
             if (_last is { HasFailed: false } && isLate?.Invoke() == true) engine.Stop();
+            _last?.End();
             if (_last?.Execution is { HasPassed: true } run && goesOn?.Invoke(run) == false) engine.Stop();
         });
         engine.Run();

@@ -17,6 +17,9 @@ internal static class Frameworks
     public static bool IsBasic(string name) => !IsLibrary(name)
         && File.Exists(Path.Join(Path.GetDirectoryName(typeof(object).Assembly.Location), name));
 
+    /// <summary>Whether this is a part of ASP.NET Core other than its real servers.</summary>
+    public static bool IsWeb(string name) => name.Split('.') is ["Microsoft", "AspNetCore", not "Server", ..];
+
     /// <summary>Whether this is a library like any other, which a framework only happens to include.</summary>
     public static bool IsLibrary(string name) => name.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal)
         || name is "System.Threading.Tasks.Dataflow.dll" or "System.Threading.RateLimiting.dll"

@@ -13,7 +13,7 @@ internal sealed partial class Packages
     public Packages(Manifest manifest, HashSet<string> named, IEnumerable<string> skipped)
     {
         (_manifest, _named) = (manifest, named);
-        _waitedIn = [.. named.Where(File.Exists).SelectMany(WaitedInBy).Where(Tools.MocksOrAsserts)];
+        _waitedIn = [.. named.Where(IsAssembly).SelectMany(WaitedInBy).Where(Tools.MocksOrAsserts)];
         foreach (var name in skipped) Keep(name);
     }
 
@@ -26,7 +26,21 @@ internal sealed partial class Packages
         if (Frameworks.IsBasic(name) || _manifest.Projects.Contains(name)) return null;
         if (_manifest.Packages.Contains(name))
             return _named.Contains(name) || (File.Exists(name) && !_manifest.PerPlatform.Contains(name)) ? name : null;
-        return _named.Contains(name) || Frameworks.IsLibrary(name) ? Frameworks.PathOf(name) : null;
+        var servesTest = Frameworks.IsWeb(name) && _manifest.Packages.Contains("Microsoft.AspNetCore.TestHost.dll");
+        return _named.Contains(name) || Frameworks.IsLibrary(name) || servesTest ? Frameworks.PathOf(name) : null;
+    }
+
+    public static bool IsAssembly(string path)
+    {
+        try
+        {
+            ModuleDefinition.ReadModule(path).Dispose();
+            return true;
+        }
+        catch (Exception error) when (error is BadImageFormatException or FileNotFoundException or EndOfStreamException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Lists the assemblies from which this one gets a task, or to which it passes a duration.</summary>
@@ -46,7 +60,7 @@ internal sealed partial class Packages
     /// changes such signatures, so the excluded assembly would no longer find those members.</summary>
     private void Keep(string name)
     {
-        if (!_kept.Add(name) || !File.Exists(name)) return;
+        if (!_kept.Add(name) || !IsAssembly(name)) return;
         using var module = ModuleDefinition.ReadModule(name);
         foreach (var member in module.GetMemberReferences().Where(member => Awaiter().IsMatch(member.FullName)))
             if (member.DeclaringType.Scope is AssemblyNameReference owner && !member.DeclaringType.IsArray)

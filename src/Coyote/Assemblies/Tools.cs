@@ -15,6 +15,9 @@ internal static partial class Tools
     /// then controls its tasks, timers and locks, but adds no scheduling points at its memory accesses.</summary>
     public static bool MocksOrAsserts(string name) => MockOrAssertion().IsMatch(name);
 
+    /// <summary>Switches at the memory accesses of ASP.NET Core would far outnumber those in the application.</summary>
+    public static bool SwitchesAtMemory(string name) => !MocksOrAsserts(name) && !Frameworks.IsWeb(name);
+
     [GeneratedRegex(@"^(xunit|nunit|TUnit|MSTest|testhost|coverlet|Mono\.Cecil|Reference\.Coyote|Microsoft\.(Coyote"
         + @"|Testing|TestPlatform|VisualStudio\.(Test\w+|CodeCoverage)|ApplicationInsights"
         + @"|Extensions\.DependencyModel))\d*\.", RegexOptions.IgnoreCase)]

@@ -141,5 +141,5 @@ internal static class Hooks
 
     /// <summary>Mocking and assertion libraries don't count, because they report no accesses.</summary>
     private static bool IsRewritten(Type type) => Rewritten.GetOrAdd(type, static type =>
-        RewritingEngine.IsAssemblyRewritten(type.Assembly) && !Tools.MocksOrAsserts(type.Module.ScopeName));
+        RewritingEngine.IsAssemblyRewritten(type.Assembly) && Tools.SwitchesAtMemory(type.Module.ScopeName));
 }

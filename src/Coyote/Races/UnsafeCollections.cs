@@ -41,7 +41,7 @@ internal static class UnsafeCollections
 
     /// <summary>A subclass that overrides a method may take a lock there.</summary>
     private static bool IsUnsafe(Type type) => (!type.IsNested && Include(type.Namespace, type.Name))
-        || IsBuilder(type.Namespace, type.Name)
+        || IsBuilder(type.Namespace, type.Name) || type == typeof(Replacements.UnsharedRandom)
         || type == typeof(MemoryStream) || type == typeof(StringWriter) || type == typeof(StreamWriter)
         || (type.BaseType is { } parent && IsUnsafe(parent) && !type.GetMethods(Own).Any(method =>
             method.GetBaseDefinition().DeclaringType is var first && first != type && first != typeof(object)));

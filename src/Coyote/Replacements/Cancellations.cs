@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Runs.Internals;
+using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 using Source = System.Threading.CancellationTokenSource;
 
 namespace Reference.Coyote.Replacements;
@@ -57,10 +58,17 @@ internal static class Cancellations
         return self.TryReset();
     }
 
-    /// <summary>The original runs the callbacks on the thread pool.</summary>
+    /// <summary>The original runs the callbacks on the thread pool, and the first edition inside the call.</summary>
     public static Task CancelAsync(this Source self)
     {
         if (!Control.IsOn) return self.CancelAsync();
+        if (Run.Current is { IsFirstEdition: false })
+        {
+            if (Member(self, "_disposed") is true) return self.CancelAsync();
+            var hasCallbacks = TransitionToCancellationRequested(self)
+                && Member(self, "_registrations") is { } all && Member(all, "Callbacks") is not null;
+            return hasCallbacks ? CoyoteTask.Run(() => ExecuteCallbackHandlers(self, false)) : Task.CompletedTask;
+        }
         try
         {
             self.Cancel();
@@ -93,12 +101,10 @@ internal static class Cancellations
     /// <summary>The original waits for a callback that another task is running, unseen by Coyote.</summary>
     public static void Dispose(this ref CancellationTokenRegistration self)
     {
-        if (Run.Current is not null && self.Token.IsCancellationRequested && !self.Unregister())
+        if (Run.Current is not null && EndOfCallback(self) is { } hasEnded)
         {
-            var (id, all) = (Member(self, "_id")!, Member(Member(self, "_node")!, "Registrations")!);
             Notes.Wants("a callback of the token");
-            if (!Environment.CurrentManagedThreadId.Equals(Member(all, "ThreadIDExecutingCallbacks")))
-                PauseUntil(() => !id.Equals(Member(all, "ExecutingCallbackId")));
+            PauseUntil(hasEnded);
         }
         self.Dispose();
     }
@@ -106,6 +112,8 @@ internal static class Cancellations
     public static ValueTask DisposeAsync(this ref CancellationTokenRegistration self)
     {
         if (Run.Current is null) return self.DisposeAsync();
+        if (!Run.Current.IsFirstEdition && EndOfCallback(self) is { } hasEnded && !hasEnded())
+            return new(CoyoteTask.Run(() => PauseUntil(hasEnded)));
         Dispose(ref self);
         return default;
     }
@@ -130,6 +138,16 @@ internal static class Cancellations
         TimerField.SetValue(self, null);
     }
 
+    /// <summary>Returns what to wait for, if another thread may be running the callback.</summary>
+    private static Func<bool>? EndOfCallback(CancellationTokenRegistration self)
+    {
+        if (!self.Token.IsCancellationRequested || self.Unregister()) return null;
+        var (id, all) = (Member(self, "_id")!, Member(Member(self, "_node")!, "Registrations")!);
+        return Environment.CurrentManagedThreadId.Equals(Member(all, "ThreadIDExecutingCallbacks"))
+            ? null
+            : () => !id.Equals(Member(all, "ExecutingCallbackId"));
+    }
+
     private static Source Linked(Source linked, ReadOnlySpan<CancellationToken> tokens)
     {
         foreach (var token in tokens)
@@ -146,6 +164,12 @@ internal static class Cancellations
             [.. value.GetType().GetFields(Private).SelectMany(field => RegistrationsIn(field.GetValue(value)))],
         _ => [],
     };
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern bool TransitionToCancellationRequested(Source source);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void ExecuteCallbackHandlers(Source source, bool throwOnFirstException);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern void NotifyCancellation(Source source, bool throwOnFirstException);

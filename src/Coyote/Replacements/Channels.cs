@@ -33,5 +33,5 @@ internal static class Channels
             callback(item);
         };
 
-    private static Channel<T> Wrap<T>(Channel<T> real) => Control.IsOn ? new ControlledChannel<T>(real) : real;
+    private static ControlledChannel<T> Wrap<T>(Channel<T> real) => new(real);
 }

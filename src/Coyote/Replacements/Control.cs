@@ -1,6 +1,6 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
-using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 
@@ -11,6 +11,10 @@ internal static class Control
 {
     /// <summary>Whether Coyote schedules the caller. Only then can it pause one.</summary>
     public static bool IsOn => !Operation.PauseUntilAsync(static () => false).GetAwaiter().IsCompleted;
+
+    /// <summary>The caller's run, unless it allows uncontrolled threads or replays a name of the first edition.
+    /// </summary>
+    public static Run? FullRun => Run.Current is { IsFirstEdition: false } run && Clock.Use() is not null ? run : null;
 
     public static bool SwitchesAtLocks => SwitchesAtLocksIn(Internals.ConfigurationOf(RuntimeProvider.Current));
 
@@ -58,21 +62,21 @@ internal static class Control
         return copy.Task;
     }
 
-    /// <summary>Reports a call whose <c>ValueTask</c> waits for code that isn't rewritten, such as a socket's. Coyote
-    /// checks only those that wrap a <c>Task</c>.</summary>
+    /// <summary>Reports a call whose <c>ValueTask</c> waits for something outside the run, such as a socket.
+    /// </summary>
     public static void CheckValueTask(object valueTask, string call)
     {
-        if (!IsOn) return;
-        var source = Internals.Unboxed(valueTask);
-        if (source is null or Task) return;
-
-        // The source of an async method with a pooling builder is .NET's, and has the method's type as an argument.
-        var owner = source.GetType().GenericTypeArguments.FirstOrDefault(
-            argument => argument.IsAssignableTo(typeof(IAsyncStateMachine)), source.GetType());
-        var assembly = owner.Assembly;
-        if (assembly == typeof(Control).Assembly || RewritingEngine.IsAssemblyRewritten(assembly)) return;
-        if (valueTask.GetType().GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
-            ExceptionProvider.ThrowUncontrolledInvocationException(call);
+        if (!IsOn || Internals.Unboxed(valueTask) is not { } source) return;
+        if (source is Task task)
+        {
+            ForeignCalls.Returned(task, call);
+            ExceptionProvider.ThrowIfReturnedTaskNotControlled(task, call);
+        }
+        else if (!ForeignCalls.IsRewritten(source) && !HasEnded(valueTask)
+            && Run.Current?.ForeignCalls?.TryControl(source, call, () => HasEnded(valueTask)) != true)
+        {
+            ReportConcurrency(call);
+        }
     }
 
     /// <summary>Returns the run's clock in place of one with the system's timers. Without one, it reports the call.
@@ -126,9 +130,31 @@ internal static class Control
         return false;
     }
 
-    public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
+    /// <summary>A static constructor counts as outside the run. If it threw, its type would fail all later tests.
+    /// </summary>
+    public static void ReportConcurrency(string call)
+    {
+        if (ExploredThread.Initializers == 0 || Clock.Current is null)
+            ExceptionProvider.ThrowUncontrolledInvocationException(call);
+    }
 
-    public static void ReportData(string call) => ExceptionProvider.ThrowUncontrolledDataInvocationException(call);
+    public static void ReportData(string call)
+    {
+        if (ExploredThread.Initializers == 0) ExceptionProvider.ThrowUncontrolledDataInvocationException(call);
+    }
+
+    private static bool HasEnded(object valueTask)
+    {
+        try
+        {
+            return Internals.Member(valueTask, nameof(ValueTask.IsCompleted)) is true;
+        }
+        catch (TargetInvocationException)
+        {
+            // Its result is taken, and its source serves another call.
+            return true;
+        }
+    }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsLockAccessRaceCheckingEnabled")]
     private static extern ref bool SwitchesAtLocksIn(Configuration configuration);

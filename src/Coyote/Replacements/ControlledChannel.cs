@@ -15,12 +15,21 @@ internal sealed class ControlledChannel<T> : Channel<T>
     private const string Item = "an item from an empty channel", Room = "room in a full channel";
 
     private readonly List<Wait> _waits = [];
+    private readonly bool _isMadeInRun = Control.IsOn;
 
     public ControlledChannel(Channel<T> real) =>
         (Reader, Writer) = (new ControlledReader(this, real.Reader), new ControlledWriter(this, real.Writer));
 
+    private bool IsControlled => _isMadeInRun || Control.FullRun is not null;
+
     private TResult Step<TResult>(Func<TResult> call)
     {
+        if (!IsControlled)
+        {
+            var result = call();
+            Wake();
+            return result;
+        }
         Operation.ScheduleNext();
         ExploredThread.Current?.Changes(this);
 
@@ -38,42 +47,65 @@ internal sealed class ControlledChannel<T> : Channel<T>
     }
 
     private ValueTask<TResult> StepAsync<TResult>(
-        Func<ValueTask<TResult>> call, CancellationToken cancellation, string wanted = Item) =>
+        Func<CancellationToken, ValueTask<TResult>> call, CancellationToken cancellation, string wanted = Item) =>
         Step(() =>
         {
-            var waking = WakeOn(cancellation);
-            var real = call();
+            if (!IsControlled) return call(cancellation);
+            var waking = WakeOn(cancellation, out var own);
+            var real = call(own);
             var result = new TaskCompletionSource<TResult>();
-            Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
+            Add(new(() => real.IsCompleted, () => result.SetFromTask(real.IsCanceled && own.IsCancellationRequested
+                ? Task.FromCanceled<TResult>(cancellation)
+                : real.AsTask()), waking));
             Notes.Promises(result.Task, wanted);
             return new ValueTask<TResult>(Control.Registered(Internals.Adopt(result.Task), cancellation));
         });
 
-    private ValueTask StepAsync(Func<ValueTask> call, CancellationToken cancellation) => Step(() =>
+    private ValueTask StepAsync(Func<CancellationToken, ValueTask> call, CancellationToken cancellation) => Step(() =>
     {
-        var waking = WakeOn(cancellation);
-        var real = call();
+        if (!IsControlled) return call(cancellation);
+        var waking = WakeOn(cancellation, out var own);
+        var real = call(own);
         var result = new TaskCompletionSource();
-        Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
+        Add(new(() => real.IsCompleted, () => result.SetFromTask(
+            real.IsCanceled && own.IsCancellationRequested ? Task.FromCanceled(cancellation) : real.AsTask()), waking));
         Notes.Promises(result.Task, Room);
         return new ValueTask(Control.Registered(Internals.Adopt(result.Task), cancellation));
     });
 
-    /// <summary>A token calls back in reverse order. So this must precede the real call, to see what that does.
-    /// </summary>
-    private CancellationTokenRegistration WakeOn(CancellationToken cancellation) =>
-        cancellation.UnsafeRegister(_ => Wake(), null);
+    /// <param name="own">The token for the real call, with which the end of the run can cancel it too.</param>
+    private Waking WakeOn(CancellationToken cancellation, out CancellationToken own)
+    {
+        var source = new CancellationTokenSource();
+        own = source.Token;
+        return new(source, cancellation.UnsafeRegister(_ =>
+        {
+            source.Cancel();
+            Wake();
+        }, null));
+    }
 
     private void Add(Wait wait)
     {
-        if (wait.IsOver()) wait.End();
-        else lock (_waits) _waits.Add(wait);
+        if (wait.IsOver())
+        {
+            wait.End();
+            return;
+        }
+        lock (_waits) _waits.Add(wait);
+
+        // The channel may outlive the run, whose reader would then take an item of the next.
+        Run.Current?.Ended += () =>
+        {
+            lock (_waits)
+                if (_waits.Remove(wait)) wait.Waking.Source.Cancel();
+        };
     }
 
-    private void Wake() => Control.WithoutInlining(() =>
+    private void Wake()
     {
-        while (TakeOne() is { } wait) wait.End();
-    });
+        while (TakeOne() is { } wait) Control.WithoutInlining(wait.End);
+    }
 
     private Wait? TakeOne()
     {
@@ -85,11 +117,13 @@ internal sealed class ControlledChannel<T> : Channel<T>
         }
     }
 
-    private sealed record Wait(Func<bool> IsOver, Action Complete, CancellationTokenRegistration Waking)
+    private sealed record Waking(CancellationTokenSource Source, CancellationTokenRegistration Registration);
+
+    private sealed record Wait(Func<bool> IsOver, Action Complete, Waking Waking)
     {
         public void End()
         {
-            Waking.Unregister();
+            Waking.Registration.Unregister();
             Complete();
         }
     }
@@ -125,13 +159,16 @@ internal sealed class ControlledChannel<T> : Channel<T>
         }
 
         public override ValueTask<T> ReadAsync(CancellationToken cancellation) =>
-            channel.StepAsync(() => real.ReadAsync(cancellation), cancellation);
+            channel.StepAsync(real.ReadAsync, cancellation);
 
         public override ValueTask<bool> WaitToReadAsync(CancellationToken cancellation) =>
-            channel.StepAsync(() => real.WaitToReadAsync(cancellation), cancellation);
+            channel.StepAsync(real.WaitToReadAsync, cancellation);
+
+        public override IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellation) =>
+            channel.IsControlled ? ReadAllInContext(cancellation) : base.ReadAllAsync(cancellation);
 
         /// <summary>Unlike the original, this resumes in the caller's context, which is Coyote's.</summary>
-        public override async IAsyncEnumerable<T> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellation)
+        private async IAsyncEnumerable<T> ReadAllInContext([EnumeratorCancellation] CancellationToken cancellation)
         {
             while (await WaitToReadAsync(cancellation))
                 while (TryRead(out var item)) yield return item;
@@ -146,9 +183,9 @@ internal sealed class ControlledChannel<T> : Channel<T>
         public override bool TryComplete(Exception? error) => channel.Step(() => real.TryComplete(error));
 
         public override ValueTask WriteAsync(T item, CancellationToken cancellation) =>
-            channel.StepAsync(() => real.WriteAsync(item, cancellation), cancellation);
+            channel.StepAsync(own => real.WriteAsync(item, own), cancellation);
 
         public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellation) =>
-            channel.StepAsync(() => real.WaitToWriteAsync(cancellation), cancellation, Room);
+            channel.StepAsync(real.WaitToWriteAsync, cancellation, Room);
     }
 }

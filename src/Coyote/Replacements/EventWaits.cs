@@ -3,12 +3,14 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Runs.Deadline;
+using TheirEvent = Microsoft.Coyote.Rewriting.Types.Threading.EventWaitHandle;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Threading.WaitHandle;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>Coyote has a model of each event that the run has created, but knows neither timeouts nor the events of
-/// tokens. .NET ignores the last parameter, <c>exitContext</c>.</summary>
+/// <summary>Without <see cref="RunHandles"/>, these fall back on Coyote's model of the events that the run has created,
+/// which knows neither timeouts nor the events of tokens. .NET ignores the last parameter, <c>exitContext</c>.
+/// </summary>
 [Replaces(typeof(WaitHandle))]
 internal static class EventWaits
 {
@@ -33,6 +35,7 @@ internal static class EventWaits
 
     public static bool WaitOne(this WaitHandle self, int timeout)
     {
+        if (RunHandles.Current is { } run) return run.Wait([self], needsAll: false, timeout) == 0;
         if (!NeedsOwnWait([self], timeout)) return Theirs.WaitOne(self, timeout);
         var isTaken = false;
         return IsKnown(self)
@@ -49,7 +52,8 @@ internal static class EventWaits
     public static int WaitAny(WaitHandle[] handles, int timeout, bool _) => WaitAny(handles, timeout);
 
     public static int WaitAny(WaitHandle[] handles, int timeout) =>
-        NeedsOwnWait(handles, timeout) ? Take(handles, 1, timeout) : Theirs.WaitAny(handles, timeout);
+        RunHandles.Current is { } run ? run.Wait(handles, needsAll: false, timeout)
+        : NeedsOwnWait(handles, timeout) ? Take(handles, 1, timeout) : Theirs.WaitAny(handles, timeout);
 
     public static bool WaitAll(WaitHandle[] handles) => WaitAll(handles, Timeout.Infinite);
 
@@ -60,7 +64,24 @@ internal static class EventWaits
     public static bool WaitAll(WaitHandle[] handles, int timeout, bool _) => WaitAll(handles, timeout);
 
     public static bool WaitAll(WaitHandle[] handles, int timeout) =>
-        NeedsOwnWait(handles, timeout) ? Take(handles, handles.Length, timeout) == 0 : Theirs.WaitAll(handles, timeout);
+        RunHandles.Current is { } run ? run.Wait(handles, needsAll: true, timeout) == 0
+        : NeedsOwnWait(handles, timeout) ? Take(handles, handles.Length, timeout) == 0
+        : Theirs.WaitAll(handles, timeout);
+
+    public static bool Set(this EventWaitHandle self) =>
+        RunHandles.Current?.Change(self, signals: 1, self.Set) ?? TheirEvent.Set(self);
+
+    public static bool Reset(this EventWaitHandle self) =>
+        RunHandles.Current?.Change(self, signals: 0, self.Reset) ?? TheirEvent.Reset(self);
+
+    public static int Release(this Semaphore self) => Release(self, 1);
+
+    public static int Release(this Semaphore self, int count)
+    {
+        if (RunHandles.Current is { } run) return run.Change(self, count, () => self.Release(count));
+        Control.ReportConcurrency("System.Threading.Semaphore.Release");
+        return self.Release(count);
+    }
 
     private static bool NeedsOwnWait(WaitHandle[] handles, int timeout) =>
         handles is [_, ..] && handles.All(handle => handle is not null)
@@ -96,5 +117,16 @@ internal static class EventWaits
     {
         object?[] found = [handle, null];
         return TryFind.Invoke(null, found) is true ? found[1] : null;
+    }
+}
+
+/// <summary>A semaphore with a name stays uncontrolled, because another process may release it.</summary>
+[Replaces(typeof(Semaphore))]
+internal static class UnnamedSemaphores
+{
+    public static Semaphore New(int count, int most)
+    {
+        if (Control.FullRun is null) Control.ReportConcurrency("System.Threading.Semaphore..ctor");
+        return new(count, most);
     }
 }

@@ -17,19 +17,31 @@ internal static class HttpClients
     }
 }
 
-/// <summary>Wraps the handler of an <c>HttpClient</c>. The client isn't rewritten, so it would otherwise continue on
-/// the thread pool, and time out by the real clock.</summary>
+/// <summary>Coyote would add headers of its own.</summary>
+[Replaces(typeof(HttpRequestMessage))]
+internal static class HttpRequests
+{
+    public static HttpRequestMessage New() => new();
+
+    public static HttpRequestMessage New(HttpMethod method, string? address) => new(method, address);
+
+    public static HttpRequestMessage New(HttpMethod method, Uri? address) => new(method, address);
+}
+
+/// <summary>Wraps the handler of an <c>HttpClient</c>. The client isn't rewritten, so it would otherwise time out by
+/// the real clock.</summary>
 internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(handler)
 {
-    /// <summary>Whether the caller's last call into a client waits for a handler that is under control.</summary>
+    /// <summary>In the first edition, whether the caller's last call into a client waits for the handler.</summary>
     [ThreadStatic] private static bool _hasRelayed;
 
     public HttpClient? Client { get; set; }
 
     /// <summary>Rewritten code calls this with each task that it gets from <c>System.Net.Http</c>.</summary>
-    public static void TrustIfRelayed(Task task)
+    public static void Returned(Task task, string call)
     {
         if (_hasRelayed) Control.Trust(task);
+        else ForeignCalls.Returned(task, call);
         _hasRelayed = false;
     }
 
@@ -40,7 +52,9 @@ internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(
         var source = SourceOf(ref cancellationToken);
         Cancellations.DropTimer(source);
         var response = base.SendAsync(request, cancellationToken);
-        ExceptionProvider.ThrowIfReturnedTaskNotControlled(response, $"{InnerHandler!.GetType()}.SendAsync");
+        var (call, isFirstEdition) = ($"{InnerHandler!.GetType()}.SendAsync", Run.Current!.IsFirstEdition);
+        ForeignCalls.Returned(response, call);
+        ExceptionProvider.ThrowIfReturnedTaskNotControlled(response, call);
         if (!response.IsCompleted && Client!.Timeout != Timeout.InfiniteTimeSpan)
             Cancellations.CancelAfter(source, Client.Timeout);
 
@@ -51,10 +65,11 @@ internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(
             if (source.IsCancellationRequested) Cancellations.Unlink(source);
 
             // Without a SynchronizationContext, HttpClient's continuation runs inline on this thread.
-            Control.WithoutInlining(() => relayed.SetFromTask(response));
+            if (isFirstEdition) Control.WithoutInlining(() => relayed.SetFromTask(response));
+            else relayed.SetFromTask(response);
         });
-        _hasRelayed = !relayed.Task.IsCompleted;
-        return relayed.Task;
+        _hasRelayed = isFirstEdition && !relayed.Task.IsCompleted;
+        return Internals.Adopt(relayed.Task);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_source")]

@@ -1,30 +1,27 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>Gives each run the same numbers, so that a retry with jitter can be replayed.</summary>
+/// <summary>A retry with jitter must replay, also where the test allows itself really random values.</summary>
 [Replaces(typeof(Random), OnlyInPackages = true)]
-internal sealed class PackageRandoms : Random
+internal static class PackageRandoms
 {
-    private static readonly ConditionalWeakTable<Run, Random> OfRun = [];
-
-    private static Random Source => Run.Current is { } run ? OfRun.GetValue(run, _ => new(1)) : Random.Shared;
-
-    public static new Random Shared { get; } = new PackageRandoms();
+    public static Random Shared { get; } = new Randoms(isInPackage: true);
 
     public static Random New() => Shared;
+}
 
-    public override int Next() => Source.Next();
+/// <summary>A package may keep its GUIDs in a static table, where those of a repeated run would collide.</summary>
+[Replaces(typeof(Guid), OnlyInPackages = true)]
+internal static class PackageGuids
+{
+    public static Guid NewGuid() => Guid.NewGuid();
 
-    public override int Next(int minValue, int maxValue) => Source.Next(minValue, maxValue);
+    public static Guid CreateVersion7() => Guid.CreateVersion7();
 
-    public override void NextBytes(byte[] buffer) => Source.NextBytes(buffer);
-
-    protected override double Sample() => Source.NextDouble();
+    public static Guid CreateVersion7(DateTimeOffset time) => Guid.CreateVersion7(time);
 }
 
 [Replaces(typeof(SynchronizationContext), OnlyInPackages = true)]
@@ -38,16 +35,17 @@ internal static class PackageContexts
     }
 }
 
-/// <summary>Coyote's semaphore belongs to one run, but one in a static field must serve all later tests.</summary>
+/// <summary>The first edition doesn't switch at a package's static semaphore.</summary>
 [Replaces(typeof(SemaphoreSlim), OnlyInPackages = true)]
 internal static class PackageSemaphores
 {
     public static SemaphoreSlim New(int count) => New(count, int.MaxValue);
 
     public static SemaphoreSlim New(int count, int most) =>
-        Control.IsOn && new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.Name == ".cctor")
+        Run.Current is not { IsFirstEdition: false } && Control.IsOn
+        && new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.Name == ".cctor")
             ? new(count, most)
-            : CoyoteSemaphore.Create(count, most);
+            : RunSemaphore.Create(count, most);
 }
 
 /// <summary>Coyote has no model of a <see cref="SpinLock"/>. So while a task holds one, no other may run and wait

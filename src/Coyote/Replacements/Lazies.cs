@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Races;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
 
@@ -9,9 +10,9 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(LazyInitializer))]
 internal static class Lazies
 {
-    private const int Site = -1;
+    private const int Site = -1, LongestUnwindingMs = 10_000;
 
-    /// <remarks><see cref="Runs.RealLocks"/> looks for this method on the stack.</remarks>
+    /// <remarks><see cref="RealLocks"/> looks for this method on the stack.</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static T get_Value<T>(this Lazy<T> self)
     {
@@ -25,7 +26,7 @@ internal static class Lazies
         holding?.Take();
         try
         {
-            return self.Value;
+            return Create(self, isExclusive: holding is not null);
         }
         finally
         {
@@ -52,5 +53,32 @@ internal static class Lazies
             return LazyInitializer.EnsureInitialized(ref target, ref syncLock, factory);
         using var held = Monitors.Hold(syncLock ??= new());
         return LazyInitializer.EnsureInitialized(ref target, factory);
+    }
+
+    /// <summary>If the run ends inside the factory, a <c>Lazy</c> would keep the interrupt as its outcome.</summary>
+    private static T Create<T>(Lazy<T> self, bool isExclusive)
+    {
+        var saved = Array.ConvertAll(["_factory", "_state"], name => typeof(Lazy<T>).GetField(name, Internals.Any)!)
+            .Select(field => (Field: field, Value: field.GetValue(self))).ToList();
+        if (Run.Current is not { } run || saved is not [{ Value: not null }, { Value: { } state }]) return self.Value;
+
+        // Other threads wait for the lock of the state, and the next run waits here.
+        var gate = isExclusive ? state : new();
+        run.Ended += () =>
+        {
+            if (Monitor.TryEnter(gate, LongestUnwindingMs)) Monitor.Exit(gate);
+        };
+        lock (gate)
+        {
+            try
+            {
+                return self.Value;
+            }
+            catch (Exception error) when (error.GetBaseException() is ThreadInterruptedException)
+            {
+                foreach (var (field, value) in saved) field.SetValue(self, value);
+                throw;
+            }
+        }
     }
 }

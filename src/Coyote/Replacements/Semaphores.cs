@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Runs.Deadline;
 using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
@@ -9,6 +10,13 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(SemaphoreSlim))]
 internal static class Semaphores
 {
+    public static SemaphoreSlim New(int count) => New(count, int.MaxValue);
+
+    public static SemaphoreSlim New(int count, int most) => RunSemaphore.Create(count, most);
+
+    public static int get_CurrentCount(this SemaphoreSlim self) =>
+        RunSemaphore.Of(self) is { } model ? CoyoteSemaphore.get_CurrentCount(model) : self.CurrentCount;
+
     public static void Wait(this SemaphoreSlim self) => Wait(self, -1, default);
 
     public static void Wait(this SemaphoreSlim self, CancellationToken cancellation) => Wait(self, -1, cancellation);
@@ -22,10 +30,12 @@ internal static class Semaphores
 
     public static bool Wait(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
+        if (ModelFor(self, timeout < -1 || cancellation.IsCancellationRequested) is not { } model)
+            return self.Wait(timeout, cancellation);
         Notes.Wants(self);
-        var isTaken = NeedsOwnWait(self, timeout, cancellation)
-            ? Take(self, new(timeout), hasBegun: false, cancellation)
-            : CoyoteSemaphore.Wait(self, timeout, cancellation);
+        var isTaken = NeedsOwnWait(model, timeout, cancellation)
+            ? Take(model, new(timeout), hasBegun: false, cancellation)
+            : CoyoteSemaphore.Wait(model, timeout, cancellation);
         if (isTaken) Notes.Takes(self);
         return isTaken;
     }
@@ -45,9 +55,11 @@ internal static class Semaphores
 
     public static Task<bool> WaitAsync(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
-        var taking = NeedsOwnWait(self, timeout, cancellation)
-            ? TakeAsync(self, timeout, cancellation)
-            : CoyoteSemaphore.WaitAsync(self, timeout, cancellation);
+        if (ModelFor(self, timeout < -1 || cancellation.IsCancellationRequested) is not { } model)
+            return self.WaitAsync(timeout, cancellation);
+        var taking = NeedsOwnWait(model, timeout, cancellation)
+            ? TakeAsync(model, timeout, cancellation)
+            : CoyoteSemaphore.WaitAsync(model, timeout, cancellation);
         Notes.Promises(taking, self);
         Notes.Takes(self, taking);
         return taking;
@@ -57,10 +69,18 @@ internal static class Semaphores
 
     public static int Release(this SemaphoreSlim self, int count)
     {
-        var before = CoyoteSemaphore.Release(self, count);
+        if (ModelFor(self, count < 1) is not { } model) return self.Release(count);
+        var before = CoyoteSemaphore.Release(model, count);
         Notes.Releases(self, count);
         return before;
     }
+
+    /// <summary>A call that must fail goes to the real semaphore, which has the right exception.</summary>
+    private static SemaphoreSlim? ModelFor(SemaphoreSlim self, bool mustFail) =>
+        (mustFail || IsDisposed(self).Value) && Run.Current is { IsFirstEdition: false } ? null : RunSemaphore.Of(self);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_lockObjAndDisposed")]
+    private static extern ref StrongBox<bool> IsDisposed(SemaphoreSlim semaphore);
 
     /// <summary>Coyote would really block on a semaphore that it hasn't made.</summary>
     private static bool NeedsOwnWait(SemaphoreSlim semaphore, int timeout, CancellationToken cancellation) =>

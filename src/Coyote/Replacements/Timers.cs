@@ -8,7 +8,10 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(Timer))]
 internal static class Timers
 {
+    internal const string InnerTimer = "System.Threading.TimerQueueTimer";
+
     private static readonly ConditionalWeakTable<object, VirtualTimer> Virtual = [];
+    private static readonly ConditionalWeakTable<ITimer, Action> Callbacks = [];
 
     public static Timer New(TimerCallback callback)
     {
@@ -28,13 +31,11 @@ internal static class Timers
 
     public static Timer New(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        if (Control.TimersOf(TimeProvider.System, "System.Threading.Timer..ctor") is not Clock clock)
-            return new(callback, state, dueTime, period);
-
-        var handle = new Timer(callback);
-        Virtual.Add(handle, new(clock, () => callback(state)) { Handle = handle });
-        Change(handle, dueTime, period);
-        return handle;
+        var isVirtual = Control.TimersOf(TimeProvider.System, "System.Threading.Timer..ctor") is Clock;
+        var timer = new Timer(callback, state, isVirtual ? Timeout.InfiniteTimeSpan : dueTime, period);
+        Callbacks.Add(timer, () => callback(state));
+        if (isVirtual) Change(timer, dueTime, period);
+        return timer;
     }
 
     public static bool Change(this Timer self, int dueTime, int period) => Change(self, Span(dueTime), Span(period));
@@ -48,8 +49,9 @@ internal static class Timers
 
     public static bool Change(this ITimer self, TimeSpan dueTime, TimeSpan period)
     {
-        if (Virtual.TryGetValue(self, out var timer)) return timer.Change(dueTime, period);
-        if (self is Timer) Control.ReportConcurrency("System.Threading.Timer.Change");
+        if (VirtualOf(self) is { } timer) return timer.Change(dueTime, period);
+        if (self is Timer || (self.GetType().Assembly == typeof(Timer).Assembly && dueTime >= TimeSpan.Zero))
+            Control.ReportConcurrency("System.Threading.Timer.Change");
         return self.Change(dueTime, period);
     }
 
@@ -59,7 +61,43 @@ internal static class Timers
     public static ValueTask DisposeAsync(this Timer self) => DisposeAsync((IAsyncDisposable)self);
 
     public static ValueTask DisposeAsync(this IAsyncDisposable self) =>
-        (self is Timer && Virtual.TryGetValue(self, out var timer) ? timer : self).DisposeAsync();
+        (self is ITimer && Virtual.TryGetValue(self, out var timer) ? timer : self).DisposeAsync();
+
+    /// <summary>Makes .NET's internal <c>TimerQueueTimer</c>, for code that would use an <c>UnsafeAccessor</c>.
+    /// </summary>
+    internal static object NewInner(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period, bool flows)
+    {
+        var isVirtual = Control.TimersOf(TimeProvider.System, $"{InnerTimer}..ctor") is Clock;
+        var timer = (ITimer)Construct(callback, state, isVirtual ? Timeout.InfiniteTimeSpan : dueTime, period, flows);
+        Callbacks.Add(timer, () => callback(state));
+        using (flows ? default : ExecutionContext.SuppressFlow())
+            if (isVirtual) Change(timer, dueTime, period);
+        return timer;
+    }
+
+    /// <summary>A timer belongs to the run that has set it last.</summary>
+    private static VirtualTimer? VirtualOf(ITimer real)
+    {
+        if (!Callbacks.TryGetValue(real, out var callback) || Clock.Use() is not { } clock) return null;
+        if (Virtual.TryGetValue(real, out var known) && known.Clock == clock) return known;
+
+        // Whoever reuses an inner timer reads there whether a callback may be under way.
+        var timer = new VirtualTimer(clock, callback)
+        {
+            Handle = real,
+            Expiring = real is Timer ? null : () => WasEverQueued(real) = true,
+        };
+        Virtual.AddOrUpdate(real, timer);
+        return timer;
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
+    [return: UnsafeAccessorType(InnerTimer)]
+    private static extern object Construct(
+        TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period, bool flows);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_everQueued")]
+    private static extern ref bool WasEverQueued([UnsafeAccessorType(InnerTimer)] object timer);
 
     private static TimeSpan Span(long milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 

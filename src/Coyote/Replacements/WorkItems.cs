@@ -16,13 +16,19 @@ internal static class WorkItems
         TryStart(work, () => work(state)) || ThreadPool.QueueUserWorkItem(work, state, preferLocal);
 
     public static bool UnsafeQueueUserWorkItem(WaitCallback work, object? state) =>
-        TryStart(work, () => work(state)) || ThreadPool.UnsafeQueueUserWorkItem(work, state);
+        TryStartUnsafe(work, () => work(state)) || ThreadPool.UnsafeQueueUserWorkItem(work, state);
 
     public static bool UnsafeQueueUserWorkItem<T>(Action<T> work, T state, bool preferLocal) =>
-        TryStart(work, () => work(state)) || ThreadPool.UnsafeQueueUserWorkItem(work, state, preferLocal);
+        TryStartUnsafe(work, () => work(state)) || ThreadPool.UnsafeQueueUserWorkItem(work, state, preferLocal);
 
     public static bool UnsafeQueueUserWorkItem(IThreadPoolWorkItem work, bool preferLocal) =>
-        TryStart(work, () => work.Execute()) || ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal);
+        TryStartUnsafe(work, () => work.Execute()) || ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal);
+
+    private static bool TryStartUnsafe(object? work, Action action)
+    {
+        if (Run.Current is not { IsFirstEdition: false }) return TryStart(work, action);
+        using (ExecutionContext.SuppressFlow()) return TryStart(work, action);
+    }
 
     private static bool TryStart(object? work, Action action)
     {

@@ -9,11 +9,12 @@ namespace Reference.Coyote.Rewriter;
 internal static class AssemblyPass
 {
     /// <summary>Returns false if it is rewritten already.</summary>
-    public static bool Rewrite(string path, ReplacementTable replacements, bool isPackage)
+    public static bool Rewrite(string path, ReplacementTable replacements, bool isPackage, SkippedMethods skipped)
     {
         var symbols = Path.ChangeExtension(path, "pdb");
         var hasSymbols = File.Exists(symbols);
         using var resolver = new DefaultAssemblyResolver();
+        resolver.ResolveFailure += StandIn;
         using var module = ModuleDefinition.ReadModule(path, new ReaderParameters
         {
             AssemblyResolver = resolver,
@@ -23,16 +24,19 @@ internal static class AssemblyPass
         });
         if (IsRewritten(module)) return false;
 
-        var announces = !Tools.MocksOrAsserts(Path.GetFileName(path));
-        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
+        var announces = Tools.SwitchesAtMemory(Path.GetFileName(path));
+        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(it => !skipped.Contains(it)))
         {
+            skipped.Current = method;
             if (announces) new LinePass(method.Body, replacements).Run();
             if (announces || method.Name == ".cctor") new AccessPass(method.Body, replacements).Run();
             new TaskPass(method.Body, replacements, isPackage).Run();
             if (isPackage) new PackagePass(method.Body, replacements).Run();
             ThreadStatePass.Run(method.Body, replacements);
             new MethodPass(method.Body, replacements).Run();
+            AccessorPass.Run(method.Body, replacements);
         }
+        skipped.Current = null;
         AllowAccessToReplacements(module);
 
         // Precompiled code no longer fits, and Cecil can write the assembly only without it.
@@ -41,6 +45,11 @@ internal static class AssemblyPass
         module.Write(path, new WriterParameters { WriteSymbols = hasSymbols });
         return true;
     }
+
+    /// <summary>An optional assembly may be missing. With an empty one in its place, its types are merely unknown.
+    /// </summary>
+    public static AssemblyDefinition StandIn(object resolver, AssemblyNameReference missing) =>
+        AssemblyDefinition.CreateAssembly(new(missing.Name, missing.Version), missing.Name, ModuleKind.Dll);
 
     public static bool IsRewritten(ModuleDefinition module) =>
         module.Assembly.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RewritingSignatureAttribute));

@@ -1,9 +1,11 @@
 using System.Text.RegularExpressions;
+using Microsoft.Coyote.Runtime;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
 using Reference.Coyote.Assemblies;
 using Reference.Coyote.Replacements;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -21,26 +23,43 @@ internal sealed partial class LastPass(ModuleDefinition module, ReplacementTable
     private void Correct(MethodBody body, Instruction instruction, MethodReference call)
     {
         var reported = instruction.Previous?.Operand as string ?? "";
-        if (call.Name.StartsWith("ThrowUncontrolled", StringComparison.Ordinal)
-            || (call.Name == nameof(Control.ReportData) && call.DeclaringType.Name == nameof(Control)))
+        if (call.Name == nameof(ExceptionProvider.ThrowUncontrolledInvocationException))
         {
-            if (Replaced().IsMatch(reported) || (isPackage && HarmlessInPackages().IsMatch(reported)))
-                (instruction.OpCode, instruction.Operand) = (OpCodes.Pop, null);
+            (instruction.OpCode, instruction.Operand) =
+                Replaced().IsMatch(reported) || (isPackage && HarmlessInPackages().IsMatch(reported))
+                    ? (OpCodes.Pop, null)
+                    : (OpCodes.Call, Import(typeof(Control), nameof(Control.ReportConcurrency)));
+        }
+        else if (call.Name == nameof(ExceptionProvider.ThrowIfReturnedValueTaskNotControlled))
+        {
+            // Control.CheckValueTask follows.
+            (instruction.OpCode, instruction.Operand) = (OpCodes.Pop, null);
         }
         else if (call is { Name: "Control", DeclaringType.Namespace: "Microsoft.Coyote.Rewriting.Types.Net.Http" })
         {
             // This would swap each HttpClient that a call returns for a copy without its default headers.
             (instruction.OpCode, instruction.Operand) = (OpCodes.Nop, null);
         }
-        else if (call.Name == "ThrowIfReturnedTaskNotControlled"
-            && reported.StartsWith("System.Net.Http.", StringComparison.Ordinal))
+        else if (call.Name == nameof(ExceptionProvider.ThrowIfReturnedTaskNotControlled))
         {
+            // Coyote takes an array of tasks, or a reference to one, for a task.
+            if (CallBefore(instruction).ReturnType is TypeSpecification and not GenericInstanceType)
+            {
+                (instruction.OpCode, instruction.Operand) = (OpCodes.Pop, null);
+                return;
+            }
+            var check = reported.StartsWith("System.Net.Http.", StringComparison.Ordinal)
+                ? Import(typeof(HttpRelay), nameof(HttpRelay.Returned))
+                : Import(typeof(ForeignCalls), nameof(ForeignCalls.Returned));
             body.SimplifyMacros();
             body.Prepend(instruction.Previous!, Instruction.Create(OpCodes.Dup),
-                Instruction.Create(OpCodes.Call, Import(typeof(HttpRelay), nameof(HttpRelay.TrustIfRelayed))));
+                Instruction.Create(OpCodes.Ldstr, reported), Instruction.Create(OpCodes.Call, check));
             body.OptimizeMacros();
         }
     }
+
+    private static MethodReference CallBefore(Instruction instruction) =>
+        instruction.Previous.Operand as MethodReference ?? CallBefore(instruction.Previous);
 
     private MethodReference Import(Type type, string name) => module.ImportReference(replacements.MethodOf(type, name));
 
@@ -48,7 +67,7 @@ internal sealed partial class LastPass(ModuleDefinition module, ReplacementTable
     [GeneratedRegex(@"^System\.Threading\.(ManualResetEventSlim|ReaderWriterLockSlim)\.")]
     private static partial Regex Replaced();
 
-    [GeneratedRegex(@"^System\.(Guid\.|Diagnostics\.Process\.(Dispose|Refresh|Close)"
+    [GeneratedRegex(@"^System\.(Diagnostics\.Process\.(Dispose|Refresh|Close)"
         + @"|Threading\.(ExecutionContext|SynchronizationContext|SpinLock(?!\.TryEnter)))")]
     private static partial Regex HarmlessInPackages();
 }

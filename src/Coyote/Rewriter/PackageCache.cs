@@ -13,13 +13,12 @@ internal sealed class PackageCache(string folder, Rewriting rewriting)
     public IEnumerable<string> Provided => _keys.Keys.Where(name => File.Exists(Path.Join(_folder, name)));
 
     /// <summary>Puts the rewritten assembly into the current folder. Those that it uses must have come first.</summary>
-    /// <param name="isRequired">Otherwise the assembly stays as it is if it can't be rewritten.</param>
-    public void Provide(string name, string original, bool isRequired)
+    public void Provide(string name, string original)
     {
         var bytes = File.ReadAllBytes(original);
         var key = _keys[name] = KeyOf(bytes, Uses.Of(original));
         var (cached, keyFile) = (Path.Join(_folder, name), Path.Join(_folder, Path.ChangeExtension(name, "key")));
-        if (File.Exists(keyFile) && File.ReadAllText(keyFile) == key && (File.Exists(cached) || !isRequired))
+        if (File.Exists(keyFile) && File.ReadAllText(keyFile) == key)
         {
             if (!File.Exists(cached)) return;
             Copy(cached, name);
@@ -30,16 +29,7 @@ internal sealed class PackageCache(string folder, Rewriting rewriting)
         Drop(name);
         File.Delete(name);
         File.WriteAllBytes(name, bytes);
-        try
-        {
-            rewriting.Rewrite(name, isPackage: true);
-            Copy(name, cached);
-        }
-        catch (Exception error) when (!isRequired && error is not IOException)
-        {
-            Console.WriteLine($"{name} can't be rewritten, and stays as it is: {error.Message}");
-            File.WriteAllBytes(name, bytes);
-        }
+        if (rewriting.Rewrite(name, isPackage: true)) Copy(name, cached);
         File.WriteAllText(keyFile, key);
     }
 

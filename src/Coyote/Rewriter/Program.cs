@@ -37,7 +37,7 @@ internal static class Program
         var cache = new PackageCache(folder, rewriting);
         foreach (var name in Uses.InOrder(names, it => packages.OriginalOf(it) ?? (names.Contains(it) ? it : null)))
         {
-            if (packages.OriginalOf(name) is { } original) cache.Provide(name, original, names.Contains(name));
+            if (packages.OriginalOf(name) is { } original) cache.Provide(name, original);
             else rewriting.Rewrite(name, isPackage: false);
         }
         cache.DropUnused();

@@ -48,10 +48,30 @@ internal sealed class Rewriting : IDisposable
         void Set(string option, object value) => types[0].GetProperty(option, Any)!.SetValue(_options, value);
     }
 
-    public void Rewrite(string name, bool isPackage)
+    /// <summary>What can't be rewritten stays as it is, with a warning. Returns false if that is the whole assembly.
+    /// </summary>
+    public bool Rewrite(string name, bool isPackage)
     {
-        if (AssemblyPass.Rewrite(Path.GetFullPath(name), _replacements, isPackage)) RewriteWithCoyote(name, isPackage);
-        Include(name);
+        var originals = new[] { Path.ChangeExtension(name, "pdb") }.Where(File.Exists).Append(name)
+            .ToDictionary(file => file, File.ReadAllBytes);
+        for (var skipped = new SkippedMethods(); ; skipped.Current = null)
+        {
+            try
+            {
+                if (AssemblyPass.Rewrite(Path.GetFullPath(name), _replacements, isPackage, skipped))
+                    RewriteWithCoyote(name, isPackage, skipped);
+                Include(name);
+                return true;
+            }
+            catch (Exception error) when (error.GetType() != typeof(IOException))
+            {
+                foreach (var (file, bytes) in originals) File.WriteAllBytes(file, bytes);
+                var isOneMethod = skipped.TryAddCurrent();
+                Console.WriteLine($"{(isPackage ? "" : "warning COYOTE: ")}{(isOneMethod ? skipped.Current : name)} "
+                    + $"can't be rewritten, so Coyote won't control it. {error.Message}");
+                if (!isOneMethod) return false;
+            }
+        }
     }
 
     /// <summary>Takes note of an assembly that is rewritten already.</summary>
@@ -69,13 +89,17 @@ internal sealed class Rewriting : IDisposable
         Directory.Delete(_scratch, recursive: true);
     }
 
-    private void RewriteWithCoyote(string name, bool isPackage)
+    private void RewriteWithCoyote(string name, bool isPackage, SkippedMethods skipped)
     {
         using (var info = Open(name))
         {
-            foreach (var pass in _passes.Where(pass => !isPackage || SuitsPackages(pass))) Call(info, "Invoke", pass);
             var assembly = (AssemblyDefinition)Internals.Member(info, "Definition")!;
-            new LastPass(assembly.MainModule, _replacements, isPackage).Run();
+            skipped.HideFrom(() =>
+            {
+                SwapAwaiters(assembly.MainModule);
+                foreach (var pass in _passes.Where(it => !isPackage || SuitsPackages(it))) Apply(pass, info, skipped);
+                new LastPass(assembly.MainModule, _replacements, isPackage).Run();
+            }, assembly.MainModule, _replacements);
             if (!isPackage) new TestPass(assembly.MainModule, _replacements).Run();
             Call(info, "ApplyRewritingSignatureAttribute", Theirs.GetName().Version);
             Call(info, "Write", Path.Join(_scratch, name));
@@ -84,13 +108,37 @@ internal sealed class Rewriting : IDisposable
             if (File.Exists(file)) File.Move(Path.Join(_scratch, file), file, overwrite: true);
     }
 
+    private void SwapAwaiters(ModuleDefinition module)
+    {
+        var theirs = _passes.Single(pass => pass.GetType().Name == "MemberTypeRewritingPass");
+        var swap = theirs.GetType().GetMethods(Any).Single(it => it.Name == "RewriteType" && it.GetParameters() is [_, _]);
+        Call(theirs, "VisitModule", module);
+        var ours = new AwaiterPass(type => (TypeReference)swap.Invoke(theirs, [type, 0])!);
+        foreach (var type in module.GetTypes())
+            if (type.CustomAttributes.All(it => it.AttributeType.Name != nameof(SkipRewritingAttribute))) ours.Run(type);
+    }
+
+    private static void Apply(object pass, object info, SkippedMethods skipped)
+    {
+        try
+        {
+            Call(info, "Invoke", pass);
+        }
+        catch
+        {
+            skipped.Current = (MethodDefinition?)Internals.Member(pass, "Method");
+            throw;
+        }
+    }
+
     /// <summary>Skips the passes for Coyote features that are off by default, because they slow down every
     /// call.</summary>
     private static bool SuitsPackages(object pass) =>
         pass.GetType().Name is not ("CallSiteExtractionRewritingPass" or "MemoryAccessRewritingPass");
 
     /// <summary>Coyote knows an assembly by its path, which must be spelled as Cecil finds it.</summary>
-    private IDisposable Open(string name) => (IDisposable)New(InfoType, name, Path.Join(".", name), _options, null);
+    private IDisposable Open(string name) => (IDisposable)New(
+        InfoType, name, Path.Join(".", name), _options, (AssemblyResolveEventHandler)AssemblyPass.StandIn);
 
     private static IList NewList() => (IList)New(typeof(List<>).MakeGenericType(InfoType));
 

@@ -29,13 +29,9 @@ internal static class UncontrolledCalls
         _ => false,
     };
 
-    private static bool IsData(MethodReference call) => (TypeOf(call), call.Name) switch
-    {
-        ("System.Guid", "CreateVersion7") => true,
-        ("System.Random", "get_Shared") => true,
-        ("System.Random", ".ctor") => !call.HasParameters,
-        _ => false,
-    };
+    /// <summary>Only the constructor of a subclass has no replacement.</summary>
+    private static bool IsData(MethodReference call) =>
+        (TypeOf(call), call.Name, call.HasParameters) is ("System.Random", ".ctor", false);
 
     private static string TypeOf(MethodReference call) => call.DeclaringType.GetElementType().FullName.Split('`')[0];
 }

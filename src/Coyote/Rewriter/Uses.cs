@@ -8,6 +8,7 @@ internal static class Uses
 {
     public static List<string> Of(string path)
     {
+        if (!Packages.IsAssembly(path)) return [];
         using var module = ModuleDefinition.ReadModule(path);
         return [.. module.AssemblyReferences.Select(reference => $"{reference.Name}.dll")];
     }

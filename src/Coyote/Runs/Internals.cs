@@ -132,6 +132,9 @@ internal static class Internals
     private static extern void RegisterKnownControlledTask([UnsafeAccessorType(Runtime)] object runtime, Task task);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    public static extern bool IsTaskUncontrolled([UnsafeAccessorType(Runtime)] object runtime, Task task);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern bool TryEnable([UnsafeAccessorType(Op)] object operation);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_IsPaused")]

@@ -36,10 +36,15 @@ internal sealed class Run
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
         Faults = new(this);
+        if (Clock is not null && !plan.IsFirstEdition) ForeignCalls = new(this);
+        EscapedExceptions.Install();
         runtime.OnFailure += failure => Fail(failure.Message);
 
         bool IsSet(string setting) => Member(ConfigurationOf(runtime), setting) is true;
     }
+
+    /// <summary>Comes before the next run, and on no thread of this one. Those may still be unwinding.</summary>
+    public event Action? Ended;
 
     public static Run? Current => _isThreadKnown ? _ofThread : Find();
 
@@ -70,6 +75,11 @@ internal sealed class Run
 
     public Faults Faults { get; }
 
+    public ForeignCalls? ForeignCalls { get; }
+
+    /// <summary>Tells the test from others, and is the same in each process.</summary>
+    public string Test { get; init; } = "";
+
     public bool HasFailed { get; private set; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>
@@ -87,6 +97,8 @@ internal sealed class Run
         Starters.Add(configuration, start);
 
     public Plan With(IReadOnlyList<Detour> detours) => _plan with { Dice = _dice, Detours = detours };
+
+    public void End() => Ended?.Invoke();
 
     public int DrawDice()
     {
@@ -108,6 +120,7 @@ internal sealed class Run
     public object? Step(List<object> enabled, object current)
     {
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
+        ForeignCalls?.PassOnOtherWork();
         Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
         var next = Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current)
             ?? Strategy?.Choose(enabled, current, Site, _intent, Clock?.Pace.NeedsFairness == true);
@@ -143,6 +156,7 @@ internal sealed class Run
             && $"{Member(runtime, "SchedulingPolicy")}" == "Interleaving"
             && Starters.TryGetValue(ConfigurationOf(runtime), out var start))
             Started.Add(runtime, _ofThread = start(runtime));
+        LocalQueue.Use(_ofThread?.ForeignCalls?.Queue);
         return _ofThread;
     }
 }

@@ -27,6 +27,8 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     private int _running;
     private TaskCompletionSource? _drained;
 
+    public Clock Clock => clock;
+
     public Purpose Purpose => purpose;
 
     /// <summary>The operation that has made the timer.</summary>
@@ -47,9 +49,11 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     public bool IsCallingBack => _running > 0;
 
     /// <summary>The real timer that the test holds in place of this one. It is never set.</summary>
-    public Timer? Handle { get; init; }
+    public ITimer? Handle { get; init; }
 
-    public bool IsDisposed => _isDisposed || Handle?.Change(Timeout.Infinite, Timeout.Infinite) == false;
+    public Action? Expiring { get; init; }
+
+    public bool IsDisposed => _isDisposed || Handle?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan) == false;
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
@@ -66,6 +70,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     public Action? Expire()
     {
         HasExpired = true;
+        Expiring?.Invoke();
         if (_period > TimeSpan.Zero) (Due, Length) = (Due + _period, _period);
         else clock.Remove(this);
         if (callback is null) return null;

@@ -18,9 +18,13 @@ public class Uncontrolled
         "Task.ContinueWith", @"\n  configure: c => c.WithPartiallyControlledConcurrencyAllowed\(\)");
 
     [Fact]
-    public void A_skipped_library_fails_with_the_line_that_rewrites_it() => Explains(
-        async () => await Channel.CreateUnbounded<int>().Reader.ReadAllAsync().FirstAsync(),
-        "AsyncEnumerable.FirstAsync", "\n  <CoyoteRewrite Include=\"System.Linq.AsyncEnumerable.dll\" />\n");
+    public Task A_skipped_library_may_await_what_the_run_controls() => Passes(async () =>
+    {
+        var channel = Channel.CreateUnbounded<int>();
+        var first = channel.Reader.ReadAllAsync().FirstAsync();
+        await channel.Writer.WriteAsync(1);
+        Assert.Equal(1, await first);
+    });
 
     [Fact]
     public void A_scheduler_for_an_asynchronous_loop_fails_by_name()
@@ -30,18 +34,10 @@ public class Uncontrolled
     }
 
     [Fact]
-    public void A_wait_in_code_that_is_not_rewritten_fails_by_name()
+    public void A_refused_call_in_a_static_constructor_leaves_its_type_usable()
     {
-        var madeOutside = Channel.CreateBounded<int>(1);
-        Fails("ChannelReader.ReadAsync", async () => await madeOutside.Reader.ReadAsync());
-    }
-
-    [Fact]
-    public void Random_numbers_fail_by_name_unless_they_are_allowed()
-    {
-        Explains(() => Task.FromResult(Guid.CreateVersion7()), "Guid.CreateVersion7", "DataNondeterminismAllowed");
-        CoyoteTest.Run(() => Assert.NotEqual(Guid.Empty, Guid.CreateVersion7()), runs: 2,
-            configure: coyote => coyote.WithPartiallyControlledDataNondeterminismAllowed());
+        Fails("Mutex.WaitOne", () => Task.FromResult(Statics.Mutex.WaitOne()));
+        Assert.True(Statics.Mutex.WaitOne(0));
     }
 
     [Fact]
@@ -52,5 +48,10 @@ public class Uncontrolled
             while (true) await Task.Yield();
         }, configure: coyote => coyote.WithMaxSchedulingSteps(50)));
         Assert.Contains("steps bound", failure.Message);
+    }
+
+    private static class Statics
+    {
+        public static readonly Mutex Mutex = new();
     }
 }

@@ -1,0 +1,74 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Draws from the generator of the caller's run, so even one in a static field follows from the seed.
+/// </summary>
+[Replaces(typeof(Random))]
+internal class Randoms(bool isInPackage) : Random(0)
+{
+    private static readonly ConditionalWeakTable<Run, Random> OfRun = [];
+
+    public static new Random Shared { get; } = new Randoms(isInPackage: false);
+
+    private Random Source => Seeded("System.Random", isInPackage) ?? Random.Shared;
+
+    public static Random New() => new UnsharedRandom();
+
+    public override int Next() => Source.Next();
+
+    public override int Next(int minValue, int maxValue) => Source.Next(minValue, maxValue);
+
+    public override void NextBytes(byte[] buffer) => Source.NextBytes(buffer);
+
+    protected override double Sample() => Source.NextDouble();
+
+    /// <summary>Returns the run's generator, or null if the caller gets really random values. A static constructor
+    /// does, because it would shift the values of whichever run comes first.</summary>
+    internal static Random? Seeded(string call, bool isInPackage = false)
+    {
+        if (Run.Current is not { } run)
+        {
+            if (!isInPackage) Control.ReportData(call);
+            return null;
+        }
+        if (run.IsFirstEdition) return isInPackage ? OfRun.GetValue(run, _ => new(1)) : null;
+        if (ExploredThread.Initializers > 0 || (!isInPackage && AllowsRandomData(run))) return null;
+        ExploredThread.Touches(Location.Library, Use.Write);
+        return OfRun.GetValue(run, run => new(SeedOf(run)));
+    }
+
+    private static bool AllowsRandomData(Run run) => Internals.Member(
+        Internals.ConfigurationOf(run.Runtime), "IsPartiallyControlledDataNondeterminismAllowed") is true;
+
+    /// <summary>Tests get different values, because they may use a GUID to keep out of each other's way.</summary>
+    private static int SeedOf(Run run) => BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes(
+        $"{run.Plan.Strategy}:{run.Plan.Seed}:{run.Test}")));
+}
+
+/// <summary>Like the <see cref="Random"/> that it stands for, this counts as not thread-safe.</summary>
+internal sealed class UnsharedRandom() : Randoms(isInPackage: false);
+
+[Replaces(typeof(Guid))]
+internal static class Guids
+{
+    public static Guid NewGuid() => Redrawn(Guid.NewGuid(), first: 0);
+
+    public static Guid CreateVersion7() => CreateVersion7(Clocks.For(nameof(Guid)).GetUtcNow());
+
+    public static Guid CreateVersion7(DateTimeOffset time) => Redrawn(Guid.CreateVersion7(time), first: 6);
+
+    /// <summary>Replaces the bytes from the first random one on, except for the bits of version and variant.</summary>
+    private static Guid Redrawn(Guid real, int first, [CallerMemberName] string call = "")
+    {
+        if (Randoms.Seeded($"System.Guid.{call}") is not { } random) return real;
+        var bytes = real.ToByteArray(bigEndian: true);
+        random.NextBytes(bytes.AsSpan(first));
+        (bytes[6], bytes[8]) = ((byte)((real.Version << 4) | (bytes[6] & 0x0F)), (byte)(0x80 | (bytes[8] & 0x3F)));
+        return new(bytes, bigEndian: true);
+    }
+}

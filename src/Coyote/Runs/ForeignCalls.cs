@@ -1,0 +1,130 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Rewriting;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Steps;
+using static Reference.Coyote.Runs.Internals;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>The unfinished calls of one run into async code that isn't rewritten, such as <c>Stream.CopyToAsync</c>.
+/// That code continues on the thread pool, so while there is such a call, each work item becomes an operation.
+/// </summary>
+internal sealed class ForeignCalls
+{
+    private const BindingFlags Instance = Any & ~BindingFlags.Static;
+
+    private readonly Run _run;
+    private readonly List<Call> _calls = [];
+    private readonly List<object> _ready = [], _running = [];
+    private bool _hasWorker;
+
+    private sealed record Call(object Source, string Name, Func<bool> HasEnded);
+
+    public ForeignCalls(Run run)
+    {
+        _run = run;
+        run.Ended += PassOnOtherWork;
+    }
+
+    public LocalQueue Queue { get; } = new();
+
+    /// <summary>Rewritten code calls this with each task that another assembly returns, before Coyote checks it.
+    /// </summary>
+    public static void Returned(Task? task, string name)
+    {
+        if (task is not { IsCompleted: false } || Run.Current is not { ForeignCalls: { } calls } run) return;
+        if (IsTaskUncontrolled(run.Runtime, task) && calls.TryControl(task, name, () => task.IsCompleted)) Adopt(task);
+    }
+
+    /// <summary>Returns false if the call waits for something outside the run, such as a socket.</summary>
+    /// <param name="source">A task, or what a <c>ValueTask</c> wraps.</param>
+    public bool TryControl(object source, string name, Func<bool> hasEnded)
+    {
+        if (!WaitsForRun(source)) return false;
+        _ = Clock.Use();
+        _calls.Add(new(source, name, hasEnded));
+        _run.Execution?.Tasks.Tie(Use.Write);
+        ExploredThread.Touches(Location.Progress, Use.Write);
+        if (!_hasWorker) StartWorker();
+        return true;
+    }
+
+    /// <summary>Work for which no call waits, such as a test framework's, belongs to the real pool.</summary>
+    public void PassOnOtherWork()
+    {
+        if (_hasWorker || !HasWork()) return;
+        foreach (var item in _ready) ThreadPool.UnsafeQueueUserWorkItem(LocalQueue.Execute, item, preferLocal: false);
+        _ready.Clear();
+    }
+
+    private bool HasWork()
+    {
+        for (var end = _ready.Count; Queue.Take() is { } item;) _ready.Insert(end, item);
+        return _ready.Count > 0;
+    }
+
+    private List<Call> Unfinished()
+    {
+        _calls.RemoveAll(call => call.HasEnded());
+        return _calls;
+    }
+
+    private void StartWorker()
+    {
+        _hasWorker = true;
+        SchedulingPoint.Suppress();
+        Schedule(_run.Runtime, Work);
+        SchedulingPoint.Resume();
+    }
+
+    /// <summary>Runs one item, and leaves the next to another worker.</summary>
+    private void Work()
+    {
+        ExploredThread.Current?.RunsLibrary();
+        PauseUntil(() => HasWork() || Unfinished() is []);
+        _hasWorker = false;
+        if (_ready is not [var item, ..]) return;
+        _ready.RemoveAt(0);
+        _running.Add(item);
+        StartWorker();
+        if (_ready.Count > 0) Operation.ScheduleNext();
+        LocalQueue.Execute(item);
+        _running.Remove(item);
+        if (Unfinished().Find(call => !WaitsForRun(call.Source))?.Name is { } name)
+            ExceptionProvider.ThrowUncontrolledInvocationException(name);
+    }
+
+    /// <summary>Follows a chain of <c>await</c>s down to a work item, or to something that the run controls.</summary>
+    private bool WaitsForRun(object source)
+    {
+        if ((HasWork() && _ready.Contains(source)) || _running.Contains(source)) return true;
+        if (source.GetType().Name == "ValueTaskSourceAsTask") return IsControlled(Member(source, "_source"));
+        var machine = source.GetType().GetField("StateMachine", Instance)?.GetValue(source) ?? source;
+        return machine is IAsyncStateMachine && machine.GetType().GetFields(Instance)
+            .Where(field => field.Name.StartsWith("<>u__", StringComparison.Ordinal))
+            .SelectMany(awaiter => SourcesIn(awaiter.GetValue(machine))).All(IsControlled);
+    }
+
+    private bool IsControlled(object? source) => source is null
+        || (source is Task task ? !IsTaskUncontrolled(_run.Runtime, task) : IsRewritten(source))
+        || WaitsForRun(source);
+
+    /// <summary>Whether rewritten code or this library completes the source of a <c>ValueTask</c>.</summary>
+    public static bool IsRewritten(object source)
+    {
+        // The source of an async method with a pooling builder is .NET's, and has the method's type as an argument.
+        var owner = source.GetType().GenericTypeArguments.FirstOrDefault(
+            argument => argument.IsAssignableTo(typeof(IAsyncStateMachine)), source.GetType());
+        return owner.Assembly == typeof(Run).Assembly || RewritingEngine.IsAssemblyRewritten(owner.Assembly);
+    }
+
+    /// <summary>The compiler clears an awaiter when its method goes on, so only the current one has a source.</summary>
+    private static IEnumerable<object> SourcesIn(object? awaiter) => awaiter switch
+    {
+        null or Enum or ICoyoteRuntime => [],
+        not ValueType => [awaiter],
+        _ => awaiter.GetType().GetFields(Instance).Where(field => !field.FieldType.IsPrimitive)
+            .SelectMany(field => SourcesIn(field.GetValue(awaiter))),
+    };
+}

@@ -1,0 +1,6 @@
+namespace Bank;
+
+public static class Tellers
+{
+    public static Task[] Idle() => [Task.CompletedTask];
+}

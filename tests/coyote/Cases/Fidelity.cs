@@ -1,0 +1,64 @@
+namespace Cases;
+
+/// <summary>Each of these also runs on real threads, which shows that it expects what .NET does.</summary>
+public class Fidelity
+{
+    [Fact]
+    public Task CancelAsync_runs_callbacks_on_another_thread() => Passes(async () =>
+    {
+        var (source, gate) = (new CancellationTokenSource(), new SemaphoreSlim(0));
+        source.Token.Register(gate.Wait);
+        var cancelled = source.CancelAsync();
+        Assert.True(source.IsCancellationRequested && !cancelled.IsCompleted);
+        gate.Release();
+        await cancelled;
+    });
+
+    [Fact]
+    public Task DisposeAsync_of_a_registration_does_not_block_on_its_callback() => Passes(async () =>
+    {
+        var (source, entered, gate) = (new CancellationTokenSource(), new SemaphoreSlim(0), new SemaphoreSlim(0));
+        var registration = source.Token.Register(() =>
+        {
+            entered.Release();
+            gate.Wait();
+        });
+        _ = Task.Run(source.Cancel);
+        await entered.WaitAsync();
+        var disposed = registration.DisposeAsync();
+        Assert.False(disposed.IsCompleted);
+        gate.Release();
+        await disposed;
+    });
+
+    [Fact]
+    public Task An_AutoResetEvent_is_reset_by_the_waiter_that_it_wakes() => Passes(async () =>
+    {
+        using var signal = new AutoResetEvent(false);
+        await Task.WhenAll(Task.Run(() => signal.WaitOne()), Task.Run(() => signal.Set()));
+        Assert.False(signal.WaitOne(0));
+    });
+
+    [Fact]
+    public Task SemaphoreSlim_checks_its_arguments_and_its_disposal() => Passes(async () =>
+    {
+        var semaphore = new SemaphoreSlim(1);
+        Assert.Throws<ArgumentOutOfRangeException>(() => semaphore.Release(0));
+        Assert.Throws<ArgumentOutOfRangeException>(() => semaphore.Wait(-2));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => semaphore.WaitAsync(0, new(true)));
+        semaphore.Dispose();
+        Assert.Throws<ObjectDisposedException>(() => semaphore.Release());
+    });
+
+    [Fact]
+    public Task UnsafeQueueUserWorkItem_does_not_pass_on_an_AsyncLocal() => Passes(async () =>
+    {
+        var (local, seen) = (new AsyncLocal<int> { Value = 1 }, new TaskCompletionSource<int>());
+        ThreadPool.UnsafeQueueUserWorkItem(_ => seen.SetResult(local.Value), null);
+        Assert.Equal(0, await seen.Task);
+    });
+
+    [Fact]
+    public Task A_new_HttpRequestMessage_has_no_headers() =>
+        Passes(() => Task.Run(() => Assert.Empty(new HttpRequestMessage(HttpMethod.Get, "/").Headers)));
+}

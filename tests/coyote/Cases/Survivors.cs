@@ -1,0 +1,100 @@
+namespace Cases;
+
+/// <summary>Objects that are made outside a run, or that outlive theirs.</summary>
+public class Survivors
+{
+    private static readonly SemaphoreSlim Gate = new(1, 1);
+
+    [Fact]
+    public async Task A_static_SemaphoreSlim_keeps_tasks_apart_in_each_run_and_after_them()
+    {
+        await Passes(Test);
+        Assert.True(CoyoteTest.Explore(Test).IsComplete);
+
+        static async Task Test()
+        {
+            var count = 0;
+            await Task.WhenAll(Task.Run(Add), Task.Run(Add));
+            Assert.Equal((2, 1), (count, Gate.CurrentCount));
+
+            async Task Add()
+            {
+                await Gate.WaitAsync();
+                count++;
+                Gate.Release();
+            }
+        }
+    }
+
+    [Fact]
+    public void What_a_run_still_holds_at_its_end_is_free_in_the_next()
+    {
+        var (slim, semaphore, turn) = (new SemaphoreSlim(1), new Semaphore(1, 1), new AutoResetEvent(true));
+        CoyoteTest.Run(() => Assert.True(slim.Wait(0) && semaphore.WaitOne(0) && turn.WaitOne(0)), runs: 4);
+    }
+
+    [Fact]
+    public void A_SemaphoreSlim_keeps_the_signals_of_earlier_runs()
+    {
+        var signal = new SemaphoreSlim(0);
+        CoyoteTest.Run(() => signal.Release(), runs: 4);
+        CoyoteTest.Run(() => signal.Wait(), runs: 3);
+        Assert.Equal(1, signal.CurrentCount);
+    }
+
+    [Fact]
+    public Task Events_work_in_runs_that_have_not_made_them()
+    {
+        var (outside, ofFirstRun) = (new AutoResetEvent(false), new Lazy<AutoResetEvent>(() => new(false)));
+        return Passes(async () =>
+        {
+            var setter = Task.Run(() => outside.Set() && ofFirstRun.Value.Set());
+            Assert.True(WaitHandle.WaitAll([outside, ofFirstRun.Value]));
+            Assert.Equal(WaitHandle.WaitTimeout, WaitHandle.WaitAny([outside, ofFirstRun.Value], 0));
+            await setter;
+        });
+    }
+
+    [Fact]
+    public Task A_reader_that_an_earlier_run_has_left_takes_no_item_from_a_Channel()
+    {
+        var channel = Channel.CreateBounded<int>(1);
+        return Passes(async () =>
+        {
+            var read = channel.Reader.ReadAsync();
+            await channel.Writer.WriteAsync(1);
+            Assert.Equal(1, await read);
+            _ = channel.Reader.ReadAsync().AsTask();
+        });
+    }
+
+    [Fact]
+    public Task A_Timer_of_an_earlier_run_can_be_set_again()
+    {
+        var ticked = new SemaphoreSlim(0);
+        var timer = new Lazy<Timer>(() => new(_ => ticked.Release()));
+        return Passes(() =>
+        {
+            timer.Value.Change(1, Timeout.Infinite);
+            return ticked.WaitAsync();
+        });
+    }
+
+    [Fact]
+    public void A_Lazy_whose_factory_is_cut_off_by_the_end_of_a_run_starts_over()
+    {
+        var (started, allowed) = (new ManualResetEventSlim(), new ManualResetEventSlim());
+        var lazy = new Lazy<bool>(() =>
+        {
+            started.Set();
+            return allowed.Wait(Timeout.Infinite);
+        });
+        CoyoteTest.Run(() =>
+        {
+            _ = Task.Run(() => lazy.Value);
+            started.Wait();
+        }, runs: 1);
+        allowed.Set();
+        Assert.True(lazy.Value);
+    }
+}
