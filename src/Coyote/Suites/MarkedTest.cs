@@ -124,9 +124,7 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         var message = $"Coyote hasn't explored {lifecycle.DisplayName}. {reason}";
         if (settings.Strict) throw new InvalidOperationException(message);
         if (skips && harness.Skipping(message) is { } skip) throw skip;
-
-        // "dotnet test" shows this stream also for a test that passes.
-        Console.Error.WriteLine(message);
+        Console.WriteLine(message);
     }
 
     /// <summary>Runs the test without Coyote, and returns whether it has ended.</summary>

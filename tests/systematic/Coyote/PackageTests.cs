@@ -79,6 +79,7 @@ public sealed class PackageTests : IDisposable
 
         var replayed = await Dotnet(marked, Regex.Match(output, "dotnet (test -e .*lost_update\")").Groups[1].Value);
         Assert.Matches("Failed: +1, Passed: +0", replayed);
+        Assert.Matches("COYOTE1: .*AsParallel", await Dotnet(marked, "test --no-build --filter torn_down"));
     }
 
     private async Task Pack()
