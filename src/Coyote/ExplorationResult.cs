@@ -1,14 +1,17 @@
 namespace Reference.Coyote;
 
-/// <summary>What an exhaustive search without a failure has shown. Its text says the same in one sentence.</summary>
+/// <summary>What an exhaustive search without a failure has shown. Its text says the same.</summary>
 public sealed class ExplorationResult
 {
+    private const string Assumption = " This assumes sequentially consistent memory.";
+
     private readonly string? _whyIncomplete;
 
     internal ExplorationResult(int schedules, int? preemptions, int? states, string? whyIncomplete) =>
         (Schedules, Preemptions, States, _whyIncomplete) = (schedules, preemptions, states, whyIncomplete);
 
-    /// <summary>Whether the test passes in every schedule.</summary>
+    /// <summary>Whether the test passes in every schedule, if memory is sequentially consistent. A processor or
+    /// compiler that reorders accesses can still break it.</summary>
     public bool IsComplete => _whyIncomplete is null;
 
     /// <summary>How many schedules were run for this result. Each stands for all that only swap independent steps.
@@ -27,9 +30,10 @@ public sealed class ExplorationResult
     {
         var schedules = Schedules == 1 ? "1 schedule" : FormattableString.Invariant($"{Schedules:N0} schedules");
         var states = States is { } count ? FormattableString.Invariant($", {count:N0} states") : "";
-        return IsComplete ? $"The test passes in every schedule ({schedules}{states})."
+        return IsComplete ? $"The test passes in every schedule ({schedules}{states}).{Assumption}"
             : Preemptions is { } most ? $"The test passes in every schedule with up to {most} "
                 + $"{(most == 1 ? "preemption" : "preemptions")} ({schedules}{states}). But {_whyIncomplete}."
+                + Assumption
             : $"The test passes in some schedules ({schedules}{states}). But {_whyIncomplete}.";
     }
 }

@@ -26,7 +26,8 @@ public partial class Exhaustive
                 }
             }
         });
-        Assert.Equal("The test passes in every schedule (1 schedule).", $"{result}");
+        Assert.Equal("The test passes in every schedule (1 schedule). This assumes sequentially consistent memory.",
+            $"{result}");
     }
 
     [Fact]
@@ -49,7 +50,7 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_bounded_queue_takes_one_schedule_for_each_order_of_its_lock() => Assert.Equal(
+    public void A_bounded_queue_takes_one_schedule_for_each_order_of_its_lock() => Assert.StartsWith(
         "The test passes in every schedule (16 schedules).", $"{CoyoteTest.Explore(() => UseQueue(true, each: 1))}");
 
     [Fact]
