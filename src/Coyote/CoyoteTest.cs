@@ -69,6 +69,32 @@ public static class CoyoteTest
         ExploredThread.Current?.Execution.State = state;
     }
 
+    /// <summary>Tests an object without an assertion. It generates small scenarios in which tasks call the operations
+    /// side by side, and checks that the results are linearizable: a new object gives the same ones for the same calls,
+    /// made one at a time in some order in which no call passes one that had ended before it began.</summary>
+    /// <param name="create">Returns a new object, always in the same state. It is disposed of after use.</param>
+    /// <param name="operations">None may wait for another to be called. An exception counts as a result.</param>
+    /// <param name="scenarios">How many scenarios to generate. They are the same each time.</param>
+    /// <param name="runs">How many orders to try for each scenario.</param>
+    /// <param name="configure">Changes Coyote's settings, except the strategy, the seed and the number of runs.</param>
+    /// <exception cref="InvalidOperationException">No such order exists, or a run failed as in
+    /// <see cref="Run(Func{Task}, int, Action{Configuration})"/>. The message shows the smallest scenario found.
+    /// </exception>
+    public static void CheckLinearizable<T>(Func<T> create, Operations<T> operations, int scenarios = 100,
+        int runs = 50, Action<Configuration>? configure = null) where T : class
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        ArgumentNullException.ThrowIfNull(operations);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(scenarios);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(runs);
+        if (operations.All is []) throw new ArgumentException("List at least one operation.", nameof(operations));
+        foreach (var operation in operations.All) RequireRewritten(operation.Code);
+        var search = new ScenarioSearch(() => create() ?? throw new InvalidOperationException("create returns null."),
+            operations.All, runs, configure);
+        if (Environment.GetEnvironmentVariable(ReplayVariable) is { Length: > 0 } name) search.Replay(name);
+        else search.Check(scenarios);
+    }
+
     internal static ExplorationResult Explore(Func<Task> test, Action<Configuration>? configure, SearchLimits limits)
     {
         using var results = new NUnitResults();
@@ -125,12 +151,12 @@ public static class CoyoteTest
     internal static Plan? ReplayedPlan() =>
         Environment.GetEnvironmentVariable(ReplayVariable) is { Length: > 0 } name ? Plan.Parse(name) : null;
 
-    internal static void ThrowIfFailed(Failure? failure, string remark = "", string? test = null)
+    internal static void ThrowIfFailed(Failure? failure, string remark = "", string? test = null, string prefix = "")
     {
         if (failure is null) return;
         var filter = (test ?? RunningTest()) is { } name ? $" --filter \"FullyQualifiedName~{name}\"" : "";
         throw new InvalidOperationException($"Coyote's run {failure.Plan} failed{remark}. To replay it:\n"
-            + $"  dotnet test -e {ReplayVariable}={failure.Plan}{filter}\n\n"
+            + $"  dotnet test -e {ReplayVariable}={prefix}{failure.Plan}{filter}\n\n"
             + (failure.Run?.Report ?? Report.Tidy(failure.Bug)));
     }
 

@@ -20,6 +20,9 @@ internal sealed class Activity(int number, string kind, Activity? caller)
 
     public string Kind => kind;
 
+    /// <summary>Without one, a report numbers the activity.</summary>
+    public string? Name { get; set; } = kind == Test ? "the test" : null;
+
     /// <summary>The activity under whose name this one appears.</summary>
     public Activity Owner => _caller?.Owner ?? this;
 

@@ -101,8 +101,7 @@ internal sealed class Report(Story story)
     private string HoldersOf(object gate) => string.Join(" and ",
         story.Holds.Where(hold => hold.Gate == gate && hold.IsTaken).Select(hold => NameOf(hold.Holder)).Distinct());
 
-    private string NameOf(Activity activity) =>
-        activity.Owner.Kind == Activity.Test ? "the test" : Numbered(activity.Owner, activity.Owner.Kind);
+    private string NameOf(Activity activity) => activity.Owner.Name ?? Numbered(activity.Owner, activity.Owner.Kind);
 
     private string NameOfGate(object gate) => Numbered(gate, gate is SemaphoreSlim ? "semaphore" : "lock");
 
@@ -118,6 +117,6 @@ internal sealed class Report(Story story)
         return text.Length > LongestSource ? text[..(LongestSource - Gap.Length)] + Gap : text;
     }
 
-    private static string Table(List<string[]> rows) => string.Join('\n', rows.Select(row => string.Concat(
+    public static string Table(List<string[]> rows) => string.Join('\n', rows.Select(row => string.Concat(
         row.Select((cell, column) => $"  {cell.PadRight(rows.Max(other => other[column].Length))}")).TrimEnd()));
 }

@@ -29,6 +29,8 @@ internal sealed class Story(long mostLines)
     /// <summary>In a long run, only the first and the last.</summary>
     public List<Row> Rows { get; } = [];
 
+    public ValueNames Names { get; } = new();
+
     public List<Hold> Holds { get; } = [];
 
     public ConditionalWeakTable<Task, object> Causes { get; } = [];

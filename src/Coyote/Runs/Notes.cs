@@ -26,7 +26,7 @@ internal static class Notes
         }
     }
 
-    private static Story? Story =>
+    public static Story? Story =>
         Run.Current is { Story: { HasEnded: false } story } && !Internals.IsInsideCoyote ? story : null;
 
     private static object Operation => _operation ??= Internals.OperationOfThread!;

@@ -5,6 +5,7 @@ using Microsoft.Coyote.Rewriting;
 using Reference.Coyote.Assemblies;
 using Reference.Coyote.Harnesses;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.Invocation;
 
 namespace Reference.Coyote.Suites;
 
@@ -116,18 +117,6 @@ internal sealed class Lifecycle(Harness harness, object? original, MethodInfo te
         return instance;
 
         bool Fits(MethodInfo method) => method.IsStatic || instance is not null;
-    }
-
-    /// <summary>If the method returns a task, this waits for its result.</summary>
-    private static object? Call(MethodInfo method, object? instance, params object?[] arguments)
-    {
-        var (result, type) = (method.Invoke(instance, Plainly, null, arguments, null), method.ReturnType);
-        if (type.Name is "ValueTask" or "ValueTask`1") result = type.GetMethod("AsTask")!.Invoke(result, null);
-        if (result is not Task task) return result;
-        if (Run.Current is not null && !task.IsCompleted) Internals.PauseUntil(() => task.IsCompleted);
-        Notes.Caller?.JoinCallee();
-        task.GetAwaiter().GetResult();
-        return type.IsGenericType ? Internals.Member(task, nameof(Task<>.Result)) : null;
     }
 
     /// <summary>The thread of a run that has ended mustn't go on, because the next run may have begun.</summary>

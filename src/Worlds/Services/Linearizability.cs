@@ -13,9 +13,7 @@ public sealed record ClientCall(SessionId Session, Request Request, int SentAt, 
 
 /// <summary>Checks whether client requests are linearizable. Each request must appear to take effect at a single
 /// moment, after it was sent and before it was answered.</summary>
-/// <remarks>The check tries all orders of the requests (Wing and Gong, "Testing and verifying concurrent objects",
-/// 1993). It skips an order if the same requests have already led to the same state (Lowe, "Testing for
-/// linearizability", 2017). The check uses neither logs nor zxids, so it is an independent test of the invariants in
+/// <remarks>The check uses neither logs nor zxids, so it is an independent test of the invariants in
 /// <see cref="ClientHistory"/>.</remarks>
 public static class Linearizability
 {
@@ -26,33 +24,15 @@ public static class Linearizability
     {
         if (history.Count > 64)
             throw new ArgumentException("the history must have at most 64 requests", nameof(history));
-        ulong required = 0;
-        for (var i = 0; i < history.Count; i++)
-            if (history[i].AnsweredAt != int.MaxValue) required |= 1ul << i;
-        return Search(first, history, 0, required, []);
+        var times = history.Select(call => (call.SentAt, call.AnsweredAt)).ToList();
+        return LinearizationSearch.Succeeds(first, times, (now, i) => Apply(now, history[i]), s => Fingerprint.Of(s));
     }
 
-    private static bool Search(Specification now, IReadOnlyList<ClientCall> history, ulong done, ulong required,
-        HashSet<(ulong, ulong)> seen)
+    private static (Specification After, bool Fits) Apply(Specification now, ClientCall call)
     {
-        if ((required & ~done) == 0) return true;
-        if (!seen.Add((done, Fingerprint.Of(now)))) return false;
-
-        // A request that was sent after the response to another request can't come before that one.
-        var horizon = int.MaxValue;
-        for (var i = 0; i < history.Count; i++)
-            if ((done >> i & 1) == 0) horizon = Math.Min(horizon, history[i].AnsweredAt);
-        for (var i = 0; i < history.Count; i++)
-        {
-            var call = history[i];
-            if ((done >> i & 1) != 0 || call.SentAt > horizon) continue;
-            var (after, outcome) = call.Request is WriteRequest write
-                ? now.Apply(call.Session, write, 0)
-                : (now, now.Read(call.Request));
-            if ((call.AnsweredAt == int.MaxValue || outcome == call.Outcome)
-                && Search(after, history, done | 1ul << i, required, seen))
-                return true;
-        }
-        return false;
+        var (after, outcome) = call.Request is WriteRequest write
+            ? now.Apply(call.Session, write, 0)
+            : (now, now.Read(call.Request));
+        return (after, call.AnsweredAt == int.MaxValue || outcome == call.Outcome);
     }
 }

@@ -15,6 +15,19 @@ public sealed class SavedRuns : IDisposable
     public void A_name_keeps_its_order(string strategy, int firstSeed, string orders) =>
         Assert.Equal(orders.Split(' '), Enumerable.Range(firstSeed, 3).Select(seed => Replay($"{strategy}:{seed}")));
 
+    [Fact]
+    public void The_name_of_a_failure_of_CheckLinearizable_includes_its_scenario()
+    {
+        var report = Check();
+        Environment.SetEnvironmentVariable(Variable, report.Split($"{Variable}=")[1].Split(' ')[0]);
+        Assert.Equal(report, Check());
+        Environment.SetEnvironmentVariable(Variable, "A0B7@random:1");
+        Assert.Contains("names no scenario", Check());
+
+        static string Check() => Assert.Throws<InvalidOperationException>(
+            () => CoyoteTest.CheckLinearizable(() => new int[1], new() { count => count[0]++ })).Message;
+    }
+
     private static string Replay(string name)
     {
         Environment.SetEnvironmentVariable(Variable, name);

@@ -1,0 +1,44 @@
+using System.Globalization;
+using System.Reflection;
+
+namespace Reference.Coyote.Reports;
+
+/// <summary>Puts values into words without calling the user's code, which could wait or change something.</summary>
+internal sealed class ValueNames
+{
+    private const int LongestString = 24, MostFields = 6;
+
+    private readonly Dictionary<object, string> _objects = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, int> _counts = [];
+
+    public string Of(object? value) => value switch
+    {
+        null => "null",
+        bool truth => truth ? "true" : "false",
+        char letter => char.IsControl(letter) ? $"{(int)letter}" : $"'{letter}'",
+        string text => $"\"{string.Concat(text.Take(LongestString).Select(it => char.IsControl(it) ? ' ' : it))}"
+            + (text.Length > LongestString ? "...\"" : "\""),
+
+        // A torn one may be out of range.
+        DateTimeOffset time => $"{Of(time.UtcDateTime)} UTC, offset {time.Offset}",
+        DateTime time => time.ToString("yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture),
+        ValueType and IFormattable known when value is Enum || value.GetType().Assembly == typeof(object).Assembly =>
+            known.ToString(null, CultureInfo.InvariantCulture),
+        ValueType => FieldsOf(value),
+        _ => Numbered(value),
+    };
+
+    private string FieldsOf(object value)
+    {
+        var fields = value.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+        var parts = fields.Take(MostFields).Select(field => Of(field.GetValue(value)));
+        return $"({string.Join(", ", parts)}{(fields.Length > MostFields ? ", ..." : "")})";
+    }
+
+    private string Numbered(object value)
+    {
+        if (_objects.TryGetValue(value, out var name)) return name;
+        var type = value is Task ? nameof(Task) : value.GetType().Name.Split('`')[0];
+        return _objects[value] = $"{type}#{_counts[type] = _counts.GetValueOrDefault(type) + 1}";
+    }
+}

@@ -1,0 +1,48 @@
+using Reference.Coyote.Reports;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Scenarios;
+
+/// <summary>Makes the calls of a scenario on one object, and records their times and outcomes by their indexes.
+/// </summary>
+internal sealed class History(Scenario scenario, object target, IReadOnlyList<Operation> operations)
+{
+    private int _time;
+
+    public (int Begin, int End)[] Times { get; } = new (int, int)[scenario.Calls.Length];
+
+    public Outcome[] Outcomes { get; } = new Outcome[scenario.Calls.Length];
+
+    public void Make(int index)
+    {
+        var (call, begin) = (scenario.Calls[index], _time++);
+        Outcomes[index] = operations[call.Operation].Apply(target, call.Numbers);
+        Times[index] = (begin, _time++);
+    }
+
+    public void DisposeOfTarget()
+    {
+        if (target is IAsyncDisposable) Invocation.Call(typeof(IAsyncDisposable).GetMethods()[0], target);
+        else (target as IDisposable)?.Dispose();
+    }
+
+    /// <summary>Returns a row for each call, with a bar from its beginning to its end.</summary>
+    public List<string[]> Describe()
+    {
+        var names = Notes.Story?.Names ?? new ValueNames();
+        return
+        [
+            .. from it in scenario.Calls.Zip(Times, Outcomes)
+               let call = it.First
+               let time = it.Second
+               orderby time.Begin
+               select new[]
+               {
+                   call.IsConcurrent ? $"task {call.Caller}" : "the test",
+                   $"{new string(' ', 2 * time.Begin)}|{new string('-', 2 * (time.End - time.Begin) - 1)}|",
+                   operations[call.Operation].Describe(call.Numbers),
+                   it.Third.Describe(names),
+               },
+        ];
+    }
+}

@@ -1,0 +1,37 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Scenarios;
+
+/// <param name="code">Takes the object under test, and perhaps numbers.</param>
+internal sealed class Operation(Delegate code, string name)
+{
+    private readonly MethodInfo _invoke = code.GetType().GetMethod(nameof(Action.Invoke))!;
+
+    public Delegate Code => code;
+
+    public string Name => name;
+
+    /// <summary>How many numbers it takes.</summary>
+    public int Arity => _invoke.GetParameters().Length - 1;
+
+    public Outcome Apply(object target, int[] numbers)
+    {
+        try
+        {
+            var result = Invocation.Call(_invoke, code, [target, .. numbers]);
+            return _invoke.ReturnType.Name is "Void" or "Task" or "ValueTask" ? Outcome.None : Outcome.Of(result);
+        }
+        catch (Exception error) when (Run.Current is { HasFailed: false })
+        {
+            return Outcome.Throwing(error);
+        }
+    }
+
+    /// <summary>Returns the body of the lambda, with the numbers in place of its parameters.</summary>
+    public string Describe(int[] numbers) => Regex.Replace(name, @"\s+", " ").Split("=>", 2) is [_, var body]
+        ? code.Method.GetParameters().TakeLast(Arity).Zip(numbers).Aggregate(body.Trim(),
+            (text, it) => Regex.Replace(text, $@"(?<![\w.]){it.First.Name}(?![\w:])", $"{it.Second}"))
+        : $"{name}({string.Join(", ", numbers)})";
+}

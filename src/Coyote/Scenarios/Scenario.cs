@@ -1,0 +1,97 @@
+using System.Collections.Immutable;
+using System.Text.RegularExpressions;
+
+namespace Reference.Coyote.Scenarios;
+
+/// <param name="Caller">A task's letter, or <see cref="Before"/> or <see cref="After"/> all tasks.</param>
+/// <param name="Operation">Its index in the user's list.</param>
+internal sealed record Call(char Caller, int Operation, int[] Numbers)
+{
+    public const char Before = 's', After = 'e';
+
+    public bool IsConcurrent => Caller is not (Before or After);
+
+    public override string ToString() => $"{Caller}{string.Join('.', Numbers.Prepend(Operation))}";
+}
+
+/// <summary>Calls that prepare an object, calls from tasks that run side by side, and calls that show what those have
+/// left, in this order. Its text is a part of <c>COYOTE_REPLAY</c>.</summary>
+internal sealed class Scenario(ImmutableArray<Call> calls)
+{
+    private const int LargestNumber = 3, MostBefore = 4, MostAfter = 6;
+
+    /// <summary>The task of each concurrent call. None has more than 30 sequential orders.</summary>
+    private static readonly string[] Shapes = ["AB", "ABAB", "ABB", "ABC", "ABAB", "ABBB", "ABABC"];
+
+    public ImmutableArray<Call> Calls => calls;
+
+    /// <summary>The first calls of two tasks go through all pairs of operations. The rest is random.</summary>
+    public static IEnumerable<Scenario> Generate(IReadOnlyList<Operation> operations)
+    {
+        var dice = new Random(1);
+        int[] all = [.. Enumerable.Range(0, operations.Count)];
+        int[][] pairs = [.. all.SelectMany(one => all.Take(one + 1).Select(other => new[] { one, other }))];
+        dice.Shuffle(pairs);
+        for (var index = 0; ; index++)
+        {
+            var (pair, largest) = (pairs[index % pairs.Length], dice.Next(LargestNumber) + 1);
+            dice.Shuffle(pair);
+            dice.Shuffle(all);
+            yield return new(
+            [
+                .. dice.GetItems(all, dice.Next(3) == 0 ? 0 : dice.Next(MostBefore) + 1).Select(
+                    operation => Draw(Call.Before, operation)),
+                .. Shapes[dice.Next(Shapes.Length)].Select(
+                    (task, at) => Draw(task, at < pair.Length ? pair[at] : dice.Next(all.Length))),
+                .. all.Concat(all).Take(MostAfter).Select(operation => Draw(Call.After, operation)),
+            ]);
+
+            Call Draw(char caller, int operation) => new(caller, operation,
+                [.. Enumerable.Range(0, operations[operation].Arity).Select(_ => dice.Next(largest) + 1)]);
+        }
+    }
+
+    /// <summary>Returns null unless the text is that of a scenario with these operations.</summary>
+    public static Scenario? Parse(string text, IReadOnlyList<Operation> operations)
+    {
+        const string Rest = @"[0-9]{1,6}(\.[1-9])*";
+        var match = Regex.Match(text, $"^(?<call>s{Rest}){{0,9}}(?<call>[A-C]{Rest}){{0,6}}(?<call>e{Rest}){{0,9}}$");
+        ImmutableArray<Call> calls =
+        [
+            .. from call in match.Groups["call"].Captures
+               let numbers = Array.ConvertAll(call.Value[1..].Split('.'), int.Parse)
+               select new Call(call.Value[0], numbers[0], numbers[1..]),
+        ];
+        return match.Success && calls.All(it => operations.ElementAtOrDefault(it.Operation)?.Arity == it.Numbers.Length)
+            ? new(calls)
+            : null;
+    }
+
+    /// <summary>Leaves out calls, takes a task's first or last call out of the race, or makes numbers 1.</summary>
+    public IEnumerable<Scenario> Simpler()
+    {
+        foreach (var caller in calls.CountBy(call => call.Caller).Where(caller => caller.Value > 1))
+            yield return new(calls.RemoveAll(call => call.Caller == caller.Key));
+        for (var at = calls.Length - 1; at >= 0; at--) yield return new(calls.RemoveAt(at));
+        var (start, end) = (calls.Count(it => it.Caller == Call.Before), calls.Count(it => it.Caller != Call.After));
+        foreach (var task in calls.Index().Where(it => it.Item.IsConcurrent).GroupBy(it => it.Item.Caller))
+        {
+            var (first, last) = (task.First(), task.Last());
+            yield return new(calls.RemoveAt(first.Index).Insert(start, first.Item with { Caller = Call.Before }));
+            yield return new(calls.RemoveAt(last.Index).Insert(end - 1, last.Item with { Caller = Call.After }));
+        }
+        if (calls.Any(call => call.Numbers.Any(number => number > 1)))
+            yield return new([.. calls.Select(call => call with { Numbers = [.. call.Numbers.Select(_ => 1)] })]);
+    }
+
+    /// <summary>Lists each order of the calls' indexes in which they could run one at a time.</summary>
+    public IEnumerable<int[]> Orders(params int[] done) => done.Length == calls.Length ? [done]
+        : Enumerable.Range(0, calls.Length).Except(done)
+            .Where(next => Enumerable.Range(0, next).Except(done).All(open => MayOverlap(calls[open], calls[next])))
+            .SelectMany(next => Orders([.. done, next]));
+
+    public override string ToString() => string.Concat(calls);
+
+    private static bool MayOverlap(Call one, Call other) =>
+        one.IsConcurrent && other.IsConcurrent && one.Caller != other.Caller;
+}

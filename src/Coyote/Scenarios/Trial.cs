@@ -1,0 +1,75 @@
+using Microsoft.Coyote.Specifications;
+using Reference.Coyote.Reports;
+using Reference.Coyote.Runs;
+using Reference.Worlds.Services;
+using CoyoteOperation = Microsoft.Coyote.Runtime.Operation;
+
+namespace Reference.Coyote.Scenarios;
+
+/// <summary>The two tests of one scenario. The object is its own specification: the first test learns what it returns
+/// for one call at a time, and the second compares concurrent calls with that.</summary>
+internal sealed class Trial(Scenario scenario, Func<object> create, IReadOnlyList<Operation> operations)
+{
+    private readonly int[][] _orders = [.. scenario.Orders()];
+
+    /// <summary>For each order, the outcomes by the indexes of their calls.</summary>
+    private readonly Dictionary<int[], Outcome[]> _expected = [];
+
+    public Scenario Scenario => scenario;
+
+    public void RunSequentially()
+    {
+        foreach (var order in _orders)
+        {
+            var history = new History(scenario, create(), operations);
+            foreach (var call in order) history.Make(call);
+            if (!_expected.TryAdd(order, history.Outcomes) && !Outcome.AreEqual(_expected[order], history.Outcomes))
+            {
+                Fail("The same calls, made one at a time on a new object, don't always have the same results. Let the "
+                    + "factory create all state, and return values that Equals can compare:", history);
+            }
+            history.DisposeOfTarget();
+        }
+    }
+
+    public void RunConcurrently()
+    {
+        var history = new History(scenario, create(), operations);
+        var callers = scenario.Calls.Index().ToLookup(call => call.Item.Caller, call => call.Index);
+        var tasks = callers.Where(caller => scenario.Calls[caller.First()].IsConcurrent).ToList();
+        var ended = 0;
+        foreach (var call in callers[Call.Before]) history.Make(call);
+        Notes.Caller?.Place = default;
+        foreach (var task in tasks) Internals.Schedule(Run.Current!.Runtime, () => RunTask(task));
+        Internals.PauseUntil(() => ended == tasks.Count);
+        foreach (var call in callers[Call.After]) history.Make(call);
+        if (!IsLinearizable(history))
+            Fail("Not linearizable. No order of these calls, made one at a time, has these results:", history);
+        history.DisposeOfTarget();
+
+        void RunTask(IGrouping<char, int> task)
+        {
+            Notes.Caller?.Name = $"task {task.Key}";
+            foreach (var (position, call) in task.Index())
+            {
+                // Otherwise no other call could end between two of this task.
+                if (position > 0) CoyoteOperation.ScheduleNext();
+                history.Make(call);
+                Notes.Caller?.Place = default;
+            }
+            ended++;
+        }
+    }
+
+    /// <summary>We can't look into the object, so its state is the list of calls so far.</summary>
+    private bool IsLinearizable(History history) =>
+        LinearizationSearch.Succeeds<int[], int[]>([], history.Times, (before, call) =>
+        {
+            int[] done = [.. before, call];
+            var expected = _expected[_orders.First(order => order.StartsWith(done))];
+            return (done, Outcome.AreEqual(done.Select(at => expected[at]), done.Select(at => history.Outcomes[at])));
+        }, keyOf: done => done);
+
+    private static void Fail(string reason, History history) =>
+        Specification.Assert(false, "{0}\n{1}", reason, Report.Table(history.Describe()));
+}

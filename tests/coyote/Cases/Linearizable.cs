@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+
+namespace Cases;
+
+public class Linearizable
+{
+    [Fact]
+    public void Check_then_act_in_a_cache_shrinks_to_two_calls() => Assert.Matches(
+        @"results:\n  task . +\|-+\| +cache.GetOrAdd\(1\) +returns Object#1\n.*GetOrAdd\(1\) +returns Object#2\n\n",
+        Failure(() => new Cache(), new()
+        {
+            (cache, key) => cache.GetOrAdd(key),
+            (cache, key) => cache.Remove(key),
+        }));
+
+    [Fact]
+    public void A_lost_update_without_a_result_shows_in_a_later_call() => Assert.Matches(
+        @"results:\n(  task .*deposit\(\) +returns\n){2}  the test .*Balance +returns 1\n\n",
+        Failure(() => new Bank.Account(), new() { { it => it.DepositInTwoSteps(), "deposit" }, it => it.Balance }));
+
+    [Fact]
+    public void An_async_operation_lasts_until_its_task_completes() => Assert.Equal(2, Regex.Count(
+        Failure(() => new int[1], new() { async count => count[0] += await Task.Run(() => 1) }), "returns 1\n"));
+
+    [Fact]
+    public void A_call_that_returns_before_it_takes_effect_fails() =>
+        Assert.Contains("Not linearizable", Failure(() => new int[2], new()
+        {
+            flags => { if (Interlocked.Exchange(ref flags[0], 1) == 0) flags[1] = 1; },
+            flags => flags[1],
+        }));
+
+    [Fact]
+    public void Instances_sequences_tuples_and_exceptions_of_a_correct_object_pass() =>
+        CoyoteTest.CheckLinearizable(() => new ConcurrentDictionary<int, object>(), new()
+        {
+            (map, key) => map.GetOrAdd(key, _ => new()),
+            (map, key, value) => map.TryAdd(key, value),
+            (map, key) => (map.TryRemove(key, out var old), old),
+            (map, key) => new ValueTask<object>(Task.Run(() => map[key])),
+            map => map.ToArray(),
+            map => map.Clear(),
+        }, scenarios: 21, runs: 8);
+
+    [Fact]
+    public void An_operation_that_waits_for_another_fails_with_one_call_at_a_time() => Assert.Matches(
+        @"with one call at a time[\s\S]*Deadlock", Failure(() => new SemaphoreSlim(1), new() { it => it.Wait() }, 2));
+
+    [Fact]
+    public void A_factory_that_reuses_its_object_is_not_mistaken_for_a_race()
+    {
+        var shared = new int[1];
+        Assert.Contains("Let the factory", Failure(() => shared, new() { it => Interlocked.Increment(ref it[0]) }, 2));
+    }
+
+    [Fact]
+    public void A_check_of_nothing_is_refused()
+    {
+        Assert.Throws<ArgumentException>(() => CoyoteTest.CheckLinearizable(() => "", new()));
+        Assert.Contains("create returns null", Failure<string>(() => null!, new() { text => text.Length }));
+    }
+
+    private static string Failure<T>(Func<T> create, Operations<T> operations, int runs = 20) where T : class =>
+        Assert.Throws<InvalidOperationException>(() => CoyoteTest.CheckLinearizable(create, operations, runs: runs))
+            .Message;
+
+    private sealed class Cache
+    {
+        private readonly ConcurrentDictionary<int, object> _items = [];
+
+        public object GetOrAdd(int key)
+        {
+            if (_items.TryGetValue(key, out var item)) return item;
+            return _items[key] = new object();
+        }
+
+        public bool Remove(int key) => _items.TryRemove(key, out _);
+    }
+}
