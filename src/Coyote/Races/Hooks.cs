@@ -56,6 +56,7 @@ internal static class Hooks
             if (!writes) thread.Reads(owner, location, intent);
         }
         Switch(site, intent);
+        Values.Access(owner, part, writes, intent);
     }
 
     /// <summary>The caller takes the address of a field or an element.</summary>
@@ -63,12 +64,14 @@ internal static class Hooks
     {
         if (Thread is { } thread) thread.Refer(LocationOf(thread, owner, part), isInLibrary);
         Switch(site, intent);
+        Values.Refer(owner, part, site, intent);
     }
 
     public static void AccessReference(bool writes, int site, string? intent)
     {
         Thread?.AccessReference(writes, site, intent);
         Switch(site, intent);
+        Values.AccessReference(writes, site, intent);
     }
 
     /// <summary>The caller calls code that may not be rewritten.</summary>
@@ -90,6 +93,8 @@ internal static class Hooks
         {
             Accesses.Before(site);
         }
+        if (target is not (null or Delegate or Type or Task) && Notes.Story is not null && !IsRewritten(target, reach))
+            Values.Call(target, writes: (reach & (Reach.WritesTarget | Reach.Library | Reach.Anything)) != 0, site);
     }
 
     /// <summary>A delegate that isn't rewritten, as in <c>Task.Run(source.Cancel)</c>, reports no accesses. So from

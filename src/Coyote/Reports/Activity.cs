@@ -30,6 +30,20 @@ internal sealed class Activity(int number, string kind, Activity? caller)
 
     public Place Place { get; set; }
 
+    /// <summary>The id of the operation whose body this is, or null for the call of an async method.</summary>
+    public ulong? BodyOf { get; init; }
+
+    /// <summary>Its last row, which the story may not list.</summary>
+    public Row? Row { get; set; }
+
+    public Usage? LastUsage { get; set; }
+
+    /// <summary>The last variable whose address it has taken in this line.</summary>
+    public (Usage Usage, int Site)? Referred { get; set; }
+
+    /// <summary>Its last call of an object that isn't rewritten.</summary>
+    public (Usage Usage, int Site)? Called { get; set; }
+
     public string? Intent { get; set; }
 
     /// <summary>What this waits for if it waits: a task, a <see cref="Combination"/>, an activity, the id of an
@@ -45,6 +59,8 @@ internal sealed class Activity(int number, string kind, Activity? caller)
 
     /// <summary>Whether other code has run in the middle of this one's line.</summary>
     public bool IsOvertaken { get; set; }
+
+    public bool BeganAfter(Moment moment) => BodyOf is { } id ? id >= moment.Operations : number >= moment.Activities;
 
     public void LeaveCallee()
     {

@@ -5,7 +5,7 @@ namespace Reference.Coyote.Reports;
 /// <summary>Puts a failed run into words: what went wrong, who waits for what, and the order of the lines.</summary>
 internal sealed class Report(Story story)
 {
-    private const int MostPerTurn = 12, MostRows = 60, LongestSource = 80;
+    private const int MostRows = 60, LongestSource = 80;
     private const string Gap = "...";
 
     private static readonly (string Pattern, string Replacement)[] Tidyings =
@@ -33,7 +33,7 @@ internal sealed class Report(Story story)
         if (story.Rows.Count == 0) return Tidy(bug);
 
         // The interleaving comes first here, so that tasks are numbered as they appear in it.
-        var interleaving = Table(Interleaving());
+        var interleaving = Table(Interleaving(new(story, bug)));
         var verdict = bug.StartsWith("Deadlock detected", StringComparison.Ordinal)
             ? $"Deadlock detected. Every task waits, and no timer is set:\n{Waits()}{Remedy.ForDeadlock()}"
             : bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
@@ -47,25 +47,21 @@ internal sealed class Report(Story story)
     public static string Tidy(string bug) =>
         Tidyings.Aggregate(Remedy.AddTo(bug), (text, it) => Regex.Replace(text, it.Pattern, it.Replacement)).TrimEnd();
 
-    private List<string[]> Interleaving()
+    private List<string[]> Interleaving(Excerpt excerpt)
     {
-        List<List<Row>> turns = [];
-        foreach (var row in story.Rows.ToArray())
+        var rows = excerpt.Rows().ToList();
+        return [.. rows.Select((row, at) => row is null ? ["", Gap, ""] : new[]
         {
-            if (turns.Count == 0 || turns[^1][0].Who?.Owner != row.Who?.Owner) turns.Add([row]);
-            else if (row.Remark != Story.GoesOn || turns[^1][^1].Place != row.Place) turns[^1].Add(row);
-        }
-        var rows = Shorten([.. turns.SelectMany(turn => Shorten(turn, MostPerTurn))], MostRows);
-        return [.. rows.Select((row, at) => row == default ? ["", Gap, ""] : new[]
-        {
-            row.Who is null ? "clock" : at > 0 && rows[at - 1].Who?.Owner == row.Who.Owner ? "" : NameOf(row.Who),
+            row.Who is null ? "clock" : at > 0 && rows[at - 1]?.Who?.Owner == row.Who.Owner ? "" : NameOf(row.Who),
             $"{row.Place}",
-            SourceOf(row.Place) + (row.Remark is null ? "" : $"   <- {row.Remark}"),
+            SourceOf(row.Place) + (row.Remark is null ? "" : $"   <- {row.Remark}") + Values(excerpt.ValuesOf(row)),
         })];
     }
 
-    private static List<Row> Shorten(List<Row> rows, int most) =>
-        rows.Count <= most ? rows : [.. rows[..(most / 3)], default, .. rows[^(most / 2)..]];
+    private string Values(IEnumerable<Usage> usages) =>
+        string.Join(", ", usages.Select(it => $"{it.Words} {story.Names.Of(it.Value!.Value)}")) is [_, ..] values
+            ? $"   [{values}]"
+            : "";
 
     private string Waits()
     {

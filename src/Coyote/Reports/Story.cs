@@ -5,9 +5,6 @@ namespace Reference.Coyote.Reports;
 /// <summary>Why the clock has moved.</summary>
 internal enum Passing { None, Rest, Stall, Spin }
 
-/// <summary>A line that an activity has run. Without an activity, the timer that this line has set expires.</summary>
-internal readonly record struct Row(Activity? Who, Place Place, string? Remark = null);
-
 /// <summary>What the tasks of one run have done, hold and wait for.</summary>
 /// <param name="mostLines">Recording is slow beside a plain loop, so the story gives up after this many lines
 /// without a step.</param>
@@ -24,10 +21,12 @@ internal sealed class Story(long mostLines)
     private Activity? _running;
     private (Activity Who, bool CanGoOn)? _atStep;
     private int _activities;
-    private long _lines;
+    private long _lines, _rows, _usages;
 
-    /// <summary>In a long run, only the first and the last.</summary>
+    /// <summary>In a long run, only the first, the last, and those that are interrupted or throw.</summary>
     public List<Row> Rows { get; } = [];
+
+    public DataFlow Flow { get; } = new();
 
     public ValueNames Names { get; } = new();
 
@@ -48,7 +47,7 @@ internal sealed class Story(long mostLines)
     public Activity Begin(object operation, ulong id, bool isTimer)
     {
         var kind = _activities == 0 ? Activity.Test : isTimer ? Activity.Timer : Activity.Task;
-        var activity = new Activity(_activities++, kind, null) { Operation = operation };
+        var activity = new Activity(_activities++, kind, null) { Operation = operation, BodyOf = id };
         Bodies.TryAdd(id, activity);
         return activity;
     }
@@ -65,7 +64,7 @@ internal sealed class Story(long mostLines)
         if (_atStep?.Who.Operation != activity.Operation) Overtake();
         _atStep = null;
         if (activity != _running) _onOperation[activity.Operation] = _running = activity;
-        if (activity.IsOvertaken) Add(new(activity, activity.Place, GoesOn));
+        if (activity.IsOvertaken) Add(NewRow(activity), GoesOn);
         activity.IsOvertaken = false;
     }
 
@@ -73,10 +72,18 @@ internal sealed class Story(long mostLines)
     {
         HasEnded |= ++_lines > mostLines;
         activity.LeaveCallee();
-        (activity.Place, activity.Wanted, activity.Intent) = (place, null, null);
+        (activity.Place, activity.Wanted, activity.Intent, activity.Referred) = (place, null, null, null);
         if (Rows is [.., var last] && last.Who == activity && last.Place == place) return;
-        Add(new(activity, place));
+        Add(RowOf(activity));
         FoldLoop();
+    }
+
+    /// <param name="operations">How many the run has begun.</param>
+    public Usage Use(Activity activity, Variable variable, bool writes, string words, ulong operations)
+    {
+        var usage = new Usage(_usages++, RowOf(activity), new(operations, _activities), variable, writes, words);
+        Flow.Add(usage);
+        return usage;
     }
 
     /// <summary>Marks where an exception begins, but not the awaits that pass it on.</summary>
@@ -122,7 +129,7 @@ internal sealed class Story(long mostLines)
         var when = time.TotalSeconds < 1 ? $"{time.TotalMilliseconds} ms"
             : time.TotalMinutes < 2 ? FormattableString.Invariant($"{time.TotalSeconds} s") : $"{time}";
         var how = reason switch { Passing.Stall => ", in a stall", Passing.Spin => ", while tasks spin", _ => "" };
-        Add(new(null, place, $"expires at {when}{how}"));
+        Add(new(++_rows, null, place), $"expires at {when}{how}");
     }
 
     /// <summary>Anyone may release a semaphore, which then counts for its oldest holder.</summary>
@@ -152,13 +159,14 @@ internal sealed class Story(long mostLines)
         Mark(who, !canGoOn ? "waits" : who.Intent is null ? "interrupted" : $"interrupted before it {who.Intent}");
     }
 
-    private void Mark(Activity who, string remark)
-    {
-        if (Rows is [.., var last] && last.Who == who && last.Place == who.Place
-            && last.Remark?.StartsWith("throws", StringComparison.Ordinal) != true)
-            Rows.RemoveAt(Rows.Count - 1);
-        Add(new(who, who.Place, remark));
-    }
+    private void Mark(Activity who, string remark) =>
+        Add(RowOf(who) is { Throws: false } row ? row : NewRow(who), remark);
+
+    /// <summary>A line to which a call has returned gets a new row, which is listed only if it matters.</summary>
+    private Row RowOf(Activity who) =>
+        who.Row is { } row && row.Number == _rows && row.Place == who.Place ? row : NewRow(who);
+
+    private Row NewRow(Activity who) => who.Row = new(++_rows, who, who.Place);
 
     /// <summary>Drops the last rows if they only repeat those before them.</summary>
     private void FoldLoop()
@@ -169,7 +177,7 @@ internal sealed class Story(long mostLines)
             while (same < length && Repeats(Rows[^(same + 1)], Rows[^(same + 1 + length)])) same++;
             if (same < length) continue;
             Rows.RemoveRange(Rows.Count - length, length);
-            Rows[^1] = Rows[^1] with { Remark = Loops };
+            Rows[^1].Remark = Loops;
             return;
         }
 
@@ -177,9 +185,21 @@ internal sealed class Story(long mostLines)
             && earlier.Remark is null or Loops && row.Who?.Owner == earlier.Who?.Owner && row.Place == earlier.Place;
     }
 
-    private void Add(Row row)
+    private void Add(Row row, string? remark = null)
     {
-        if (Rows.Count == MostRows) Rows.RemoveRange(MostRows / 4, MostRows / 2);
-        if (row.Place.File is not null) Rows.Add(row);
+        row.Remark = remark;
+        if (row.Place.File is null || (Rows is [.., var last] && last == row)) return;
+        if (Rows.Count == MostRows) DropMiddle();
+        Rows.Add(row);
+    }
+
+    private void DropMiddle()
+    {
+        const int Start = MostRows / 4, Length = MostRows / 2;
+        var marked = Enumerable.Range(Start, Length).Where(at => Rows[at].IsInterrupted || Rows[at].Throws);
+        var kept = marked.TakeLast(Length / 4).SelectMany(at => Rows[(at - 1)..(at + 1)]).ToHashSet();
+        var dropped = Rows.GetRange(Start, Length).Except(kept).ToHashSet();
+        for (var at = Start; at < Start + Length; at++) Rows[at + 1].FollowsGap |= dropped.Contains(Rows[at]);
+        Rows.RemoveAll(dropped.Contains);
     }
 }

@@ -18,11 +18,9 @@ internal sealed class ValueNames
         char letter => char.IsControl(letter) ? $"{(int)letter}" : $"'{letter}'",
         string text => $"\"{string.Concat(text.Take(LongestString).Select(it => char.IsControl(it) ? ' ' : it))}"
             + (text.Length > LongestString ? "...\"" : "\""),
-
-        // A torn one may be out of range.
-        DateTimeOffset time => $"{Of(time.UtcDateTime)} UTC, offset {time.Offset}",
-        DateTime time => time.ToString("yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture),
-        ValueType and IFormattable known when value is Enum || value.GetType().Assembly == typeof(object).Assembly =>
+        DateTime time when time <= DateTime.MaxValue =>
+            time.ToString("yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture),
+        IFormattable known when value is Enum or decimal or Guid or TimeSpan || value.GetType().IsPrimitive =>
             known.ToString(null, CultureInfo.InvariantCulture),
         ValueType => FieldsOf(value),
         _ => Numbered(value),

@@ -32,7 +32,8 @@ internal sealed partial class AccessPass
             ? call.Name is "Run" or "ContinueWith" or ".ctor"
             : reach.HasFlag(Reach.Library) && call.Name is "OnCompleted" or "UnsafeOnCompleted"
                 && call.Parameters is [{ ParameterType.FullName: "System.Action" }];
-        List<VariableDefinition> arguments = hasTarget || startsBody || usesTarget || passed.Count > 0
+        var isAtomic = AtomicOf(call) is not null;
+        List<VariableDefinition> arguments = isAtomic || hasTarget || startsBody || usesTarget || passed.Count > 0
             ? [.. call.Parameters.Select(it => Operand(it.ParameterType.WithArgumentsOf(call), it.Index))]
             : [];
         code.AddRange(arguments.Select(argument => Create(OpCodes.Stloc, argument)).Reverse());
@@ -49,7 +50,10 @@ internal sealed partial class AccessPass
                 : [Create(hasTarget ? OpCodes.Dup : OpCodes.Ldnull)]);
             code.AddRange([Number((int)reach), LaterSite(), CallTo(typeof(Hooks), nameof(Hooks.Call))]);
             if (instruction.Previous?.OpCode != OpCodes.Tail)
-                body.Append(instruction, Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Returned)));
+            {
+                body.Append(instruction, [Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Returned)),
+                    .. isAtomic ? PassAtomic(call, arguments[0]) : hasTarget ? PassResult(call) : []]);
+            }
         }
         if (code is [_, ..]) body.Prepend(instruction, [.. code, .. arguments.Select(it => Create(OpCodes.Ldloc, it))]);
     }
@@ -91,10 +95,7 @@ internal sealed partial class AccessPass
 
     private Instruction Before(TypeReference? generic) => generic is null
         ? CallTo(typeof(Overlaps), nameof(Overlaps.Before))
-        : Create(OpCodes.Call, new GenericInstanceMethod(Import(typeof(Overlaps), nameof(Overlaps.BeforeGeneric)))
-        {
-            GenericArguments = { generic },
-        });
+        : CallTo(typeof(Overlaps), nameof(Overlaps.BeforeGeneric), generic);
 
     private Instruction[] Details(MethodReference call, bool writes) =>
     [

@@ -15,6 +15,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
 {
     private readonly MethodDefinition _method = body.Method;
     private readonly Dictionary<(string Type, int Position), VariableDefinition> _operands = [];
+    private readonly HashSet<Instruction> _loadsByAddress = [];
 
     private int _site = (int)body.Method.MetadataToken.RID * 61, _laterSite = (int)body.Method.MetadataToken.RID * -61;
     private VariableDefinition? _frame;
@@ -33,6 +34,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         else
         {
             var loops = LoopStarts();
+            _loadsByAddress.UnionWith(body.Instructions.Where(LoadsByAddress));
             foreach (var instruction in body.Instructions.ToArray()) Announce(instruction);
             if (_method.IsSynchronized) TakeMonitorExplicitly();
             if (_frame is not null) AnnounceFrame(loops);
@@ -53,6 +55,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         if (instruction.Operand is not MethodReference call)
         {
             if (IsAccess(instruction) || instruction.OpCode.Code is Code.Initobj) AnnounceAccess(instruction);
+            else if (_loadsByAddress.Contains(instruction)) AnnounceReadOnlyField(instruction);
         }
         else if (instruction.OpCode.FlowControl == FlowControl.Call) AnnounceCall(instruction, call);
         else if (CollectionCalls.UsesTarget(call) && instruction.Next.OpCode == OpCodes.Newobj)
@@ -75,20 +78,22 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
 
         var isLater = name == "initobj" || (field is not null && IsFileLocal(field.DeclaringType.GetElementType()));
         Instruction[] details = [isLater ? LaterSite() : Site(), IntentOf(access)];
+        var (start, type) = (access.WithPrefixes(), writes ? ValueOf(access) : null);
+        if (!isAddress) PassValue(access, writes, (int)details[0].Operand);
         if (field is null ? !name.Contains("elem", StringComparison.Ordinal) : !isStatic && owner?.IsValueType != false)
         {
             if (isAddress && isLater) return;
-            body.Prepend(access, isAddress
+            body.Prepend(start, isAddress
                 ? [.. details, CallTo(typeof(Accesses), nameof(Accesses.Before))]
                 : [Number(writes ? 1 : 0), .. details, CallTo(typeof(Hooks), nameof(Hooks.AccessReference))]);
             return;
         }
 
         var index = field is null ? Operand(_method.Module.TypeSystem.IntPtr, 1) : null;
-        var value = writes && !isStatic ? Operand(ValueOf(access), 0) : null;
+        var value = type is not null && !isStatic ? Operand(type, 0) : null;
         VariableDefinition[] operands = [.. new[] { index, value }.OfType<VariableDefinition>()];
         var isInLibrary = field is null || field.DeclaringType.Namespace.Split('.')[0] == "System";
-        body.Prepend(access,
+        body.Prepend(start,
         [
             .. operands.Select(operand => Create(OpCodes.Stloc, operand)).Reverse(),
             Create(isStatic ? OpCodes.Ldnull : OpCodes.Dup),
@@ -100,22 +105,6 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
             .. operands.Select(operand => Create(OpCodes.Ldloc, operand)),
         ]);
     }
-
-    /// <summary>Returns the type of the value that an instruction stores.</summary>
-    private TypeReference ValueOf(Instruction store) => (store.Operand, _method.Module.TypeSystem) switch
-    {
-        (FieldReference field, _) => field.FieldType.WithArgumentsOf(field),
-        (TypeReference type, _) => type,
-        (_, var types) => store.OpCode.Code switch
-        {
-            Code.Stelem_Ref => types.Object,
-            Code.Stelem_I => types.IntPtr,
-            Code.Stelem_I8 => types.Int64,
-            Code.Stelem_R4 => types.Single,
-            Code.Stelem_R8 => types.Double,
-            _ => types.Int32,
-        },
-    };
 
     private static int HashOf(FieldReference field) => $"{field.DeclaringType.GetElementType().FullName}.{field.Name}"
         .Aggregate(0, (hash, letter) => unchecked(hash * 31 + letter));

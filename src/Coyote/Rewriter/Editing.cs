@@ -16,11 +16,15 @@ internal static class Editing
     /// behind the added code, so a jump to it reaches that code too.</summary>
     public static void Prepend(this MethodBody body, Instruction next, params IEnumerable<Instruction> added)
     {
-        while (next.Previous?.OpCode.OpCodeType == OpCodeType.Prefix) next = next.Previous;
+        next = next.WithPrefixes();
         var copy = Instruction.Create(OpCodes.Nop);
         (copy.OpCode, copy.Operand, next.OpCode, next.Operand) = (next.OpCode, next.Operand, OpCodes.Nop, null);
         body.Append(next, [.. added, copy]);
     }
+
+    /// <summary>Returns the first prefix of an instruction, or else the instruction.</summary>
+    public static Instruction WithPrefixes(this Instruction instruction) =>
+        instruction.Previous?.OpCode.OpCodeType == OpCodeType.Prefix ? WithPrefixes(instruction.Previous) : instruction;
 
     /// <summary>Turns the body into <c>first; try { body } finally { last }</c>.</summary>
     public static void Enclose(this MethodBody body, Instruction[] first, Instruction[] last)

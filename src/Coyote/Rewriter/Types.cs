@@ -19,6 +19,14 @@ internal static class Types
         }
     }
 
+    /// <summary>A signature must say whether a type is a struct, which the operand of an instruction doesn't.</summary>
+    public static TypeReference ForSignature(this TypeReference type)
+    {
+        if (type is { IsValueType: false } and not (TypeSpecification or GenericParameter)
+            && type.TryResolve() is { IsValueType: true }) type.IsValueType = true;
+        return type;
+    }
+
     /// <summary>Only such a type can be any method's type argument.</summary>
     public static bool CanBeBoxed(this TypeReference type) => type switch
     {

@@ -23,6 +23,9 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     /// <summary>What this thread's <c>ref</c>s may point at. No <c>ref</c> can come from another thread.</summary>
     private readonly List<(Location Location, bool IsInLibrary)> _references = [];
 
+    /// <summary>The last access to memory, or null if it went through a <c>ref</c>.</summary>
+    private (Location Location, bool IsInLibrary)? _accessed;
+
     private bool _isOutside = true, _isReturning, _mayHoldRealLock;
     private int _locks;
     private Polling _polling = new();
@@ -95,6 +98,7 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
 
     public void Access(Location location, bool isInLibrary, bool writes, int site, string? intent)
     {
+        _accessed = (location, isInLibrary);
         _polling.Access(location, writes);
         if (run.SwitchesAtMemory) Point(site, intent);
         foreach (var (touched, use) in TouchesOf(location, isInLibrary, writes)) run.Touch(touched, use);
@@ -131,11 +135,26 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
 
     public void AccessReference(bool writes, int site, string? intent)
     {
+        _accessed = null;
         if (_references is []) return;
         if (writes) _polling.Advance();
         if (run.SwitchesAtMemory) Point(site, intent);
         foreach (var (touched, use) in ReferenceTouches(writes)) run.Touch(touched, use);
         if (!writes) Reads();
+    }
+
+    /// <summary>The last access goes on with another part of its struct.</summary>
+    public void AccessAgain(bool writes, int site, string intent)
+    {
+        if (_accessed is var (location, isInLibrary)) Access(location, isInLibrary, writes, site, intent);
+        else AccessReference(writes, site, intent);
+        if (!writes) Reads();
+    }
+
+    /// <summary>The caller may have no frame. If .NET has called it, the read is a part of .NET's call.</summary>
+    public void ReadInStruct(int site, string intent)
+    {
+        if (!_isOutside) AccessReference(writes: false, site, intent);
     }
 
     public void Begin(object? target, Reach reach, int site)

@@ -95,7 +95,7 @@ internal sealed class Strategy
         && (one[0] == 'w' || other[0] == 'w') && FieldOf(one).SequenceEqual(FieldOf(other));
 
     private static ReadOnlySpan<char> FieldOf(string intent) =>
-        intent.IndexOf(' ') is >= 0 and var space ? intent.AsSpan(space) : [];
+        intent.LastIndexOf(' ') is >= 0 and var space ? intent.AsSpan(space) : [];
 
     private double PriorityOf(object operation) =>
         _priorities.TryGetValue(IdOf(operation), out var priority) ? priority : _priorities[IdOf(operation)] = Draw();

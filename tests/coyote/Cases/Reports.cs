@@ -22,6 +22,58 @@ public class Reports
         Assert.Single(report.Split('\n'), line => line.Contains("<- interrupted"));
     }
 
+    [Theory, InlineData(4), InlineData(11)]
+    public void The_racing_write_and_the_throw_stay_among_many_lines_and_show_their_values(int depth)
+    {
+        var report = Explains(async () =>
+        {
+            string? name = "old";
+            await Task.WhenAll(Task.Run(() => AmidLines(() =>
+            {
+                if (name is null) return;
+                _ = name.Length;
+            })), Task.Run(() => AmidLines(() => name = null)));
+
+            void AmidLines(Action action)
+            {
+                Branch(depth);
+                try { action(); }
+                finally { Branch(depth); }
+            }
+        }, @"name is null.*\[read name = ""old""\]", @"\.\.\.\n", @"\[wrote name = null\]", @"\.\.\.\n",
+            @"name.Length; +<- throws NullReferenceException +\[read name = null\]");
+        Assert.InRange(report.Count('\n'), 10, 70);
+
+        static int Branch(int depth)
+        {
+            if (depth == 0) return 1;
+            var left = Branch(depth - 1);
+            return left + Branch(depth - 1);
+        }
+    }
+
+    [Fact]
+    public void Atomics_elements_and_calls_of_collections_show_their_values() => Explains(async () =>
+    {
+        var (keys, counts, added) = (new System.Collections.Concurrent.ConcurrentDictionary<int, int>(), new int[2], 0);
+        await Twice(() =>
+        {
+            if (keys.ContainsKey(1)) return;
+            keys[1] = Interlocked.Increment(ref added);
+            lock (counts) counts[1]++;
+        });
+        Assert.Equal(1, added);
+    }, "ContainsKey returned false", "ContainsKey returned false", "Increment left added = 2",
+        "read item 1 = 1, wrote item 1 = 2", "throws EqualException.*read added = 2");
+
+    [Fact]
+    public void A_value_is_shown_without_a_call_of_its_methods() => Explains(async () =>
+    {
+        Touchy? last = null;
+        await Twice(() => last = new() { Next = last });
+        Assert.True(last!.Next is not null);
+    }, "wrote last = Touchy#1", "wrote last = Touchy#2");
+
     [Fact]
     public void An_exception_has_plain_names_and_a_marked_row()
     {
@@ -70,4 +122,13 @@ public class Reports
         }
     }, "the test waits for task 1 and task 2", "task 1 holds semaphore 1",
         "task 1 waits for an item from an empty channel", "task 2 waits for semaphore 1, held by task 1");
+
+    private sealed class Touchy
+    {
+        public Touchy? Next;
+
+        public override int GetHashCode() => throw new NotSupportedException();
+
+        public override string ToString() => throw new NotSupportedException();
+    }
 }

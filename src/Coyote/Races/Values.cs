@@ -1,0 +1,85 @@
+using Reference.Coyote.Reports;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Races;
+
+/// <summary>Tells a run's story which variables its lines use, and their values. An <i>intent</i> is "reads" or
+/// "writes", and then the name of the field if there is one.</summary>
+internal static class Values
+{
+    /// <summary>A <c>ref</c> is taken to be the last one made if so few accesses of the same method lie between.
+    /// </summary>
+    private const int Nearby = 4;
+
+    private const int WholeObject = -1;
+
+    private static Activity? Caller => Notes.Story is null || ExploredThread.Initializers > 0 ? null : Notes.Caller;
+
+    public static void Access(object? owner, int part, bool writes, string? intent)
+    {
+        if (Caller is { } caller) Use(caller, new(owner, part), writes, Words(writes, NameOf(owner, part, intent)));
+    }
+
+    public static void Refer(object? owner, int part, int site, string? intent)
+    {
+        if (Caller is not { } caller) return;
+        caller.Referred = (Use(caller, new(owner, part), writes: false, NameOf(owner, part, intent)), site);
+    }
+
+    /// <summary>The fields of a struct whose address came from another method are told apart only by their names.
+    /// </summary>
+    public static void AccessReference(bool writes, int site, string? intent)
+    {
+        if (Caller is not { } caller) return;
+        var (referred, field) = (ReferredNear(caller, site), FieldIn(intent));
+        var name = field ?? (referred?.Variable.Owner is Array ? referred.Words : "a ref");
+        if (referred is null && field is null) caller.LastUsage = null;
+        else Use(caller, referred?.Variable ?? new(string.Intern(name), 0), writes, Words(writes, name));
+    }
+
+    /// <summary>Rewritten code passes the value of the access that it has announced last.</summary>
+    public static void Note<T>(T value) => Caller?.LastUsage?.Value = new(value);
+
+    /// <summary>The same without the cost of a type argument.</summary>
+    public static void NoteObject(object? value) => Note(value);
+
+    /// <summary>The last access goes on, perhaps after other tasks have run.</summary>
+    public static void GoOn()
+    {
+        if (Caller is { LastUsage: { } last } caller && last.Row != caller.Row)
+            Use(caller, last.Variable, last.Writes, last.Words).Value = last.Value;
+    }
+
+    /// <summary>A method of <c>Interlocked</c> or <c>Volatile</c> has returned.</summary>
+    public static void AfterAtomic<T>(ref T variable, string method, int site)
+    {
+        if (Caller is not { } caller || ReferredNear(caller, site) is not { Words: var name } referred) return;
+        var words = method is "Read" or "Write" ? Words(method == "Write", name) : $"{method} left {name} =";
+        Use(caller, referred.Variable, writes: method != "Read", words).Value = new(variable);
+        caller.Referred = null;
+    }
+
+    public static void Call(object target, bool writes, int site)
+    {
+        if (Caller is { } caller) caller.Called = (Use(caller, new(target, WholeObject), writes, ""), site);
+    }
+
+    public static void AfterCall<T>(T result, string words, int site)
+    {
+        if (Caller is { Called: var (call, at) } caller && at == site)
+            Use(caller, call.Variable, call.Writes, words).Value = new(result);
+    }
+
+    private static Usage Use(Activity caller, Variable variable, bool writes, string words) => caller.LastUsage =
+        Run.Current!.Story.Use(caller, variable, writes, words, (ulong)Internals.NextIdOf(Run.Current.Runtime));
+
+    private static Usage? ReferredNear(Activity caller, int site) =>
+        caller.Referred is var (usage, at) && Math.Abs(site - at) <= Nearby ? usage : null;
+
+    private static string Words(bool writes, string name) => $"{(writes ? "wrote" : "read")} {name} =";
+
+    private static string NameOf(object? owner, int part, string? intent) =>
+        owner is Array ? $"item {part}" : FieldIn(intent) ?? "a field";
+
+    private static string? FieldIn(string? intent) => intent?.Split(' ') is [_, var name] ? name : null;
+}

@@ -1,0 +1,100 @@
+namespace Reference.Coyote.Reports;
+
+/// <summary>Chooses the rows and values of a story that explain its failure. A shrunk run has only the interruptions
+/// that the failure needs, so those come first, with the throws, and then the conflicts that are nearest to them.
+/// </summary>
+internal sealed class Excerpt
+{
+    private const int ShortStory = 24, MostRows = 60, MostInterruptions = 12, MostThrows = 4, MostValues = 4;
+
+    /// <summary>Conflicts leave the rest of the rows to their surroundings.</summary>
+    private const int MostWithConflicts = 44;
+
+    private readonly List<Row> _rows;
+    private readonly List<Row> _turningPoints;
+    private readonly List<Conflict> _conflicts;
+    private readonly ILookup<Row, Usage> _conflicting;
+    private readonly HashSet<Variable> _shared;
+
+    public Excerpt(Story story, string bug)
+    {
+        var told = story.Rows.ToList();
+        var interrupted = told.Where(row => row.IsInterrupted).TakeLast(MostInterruptions).ToList();
+
+        // Cleaning up after the failure may throw other exceptions.
+        var throws = told.Where(row => row.Throws).Reverse().DistinctBy(row => (row.Place, row.Remark))
+            .OrderByDescending(row => bug.Contains(row.Remark!.Split(' ')[^1], StringComparison.Ordinal));
+        _turningPoints =
+        [
+            .. throws.Take(MostThrows), .. interrupted,
+            .. interrupted.SelectMany(row => told.Where(it => it.Number > row.Number && it.Who == row.Who).Take(1)),
+            told[^1],
+        ];
+        var conflicts = story.Flow.Conflicts.Reverse().OrderBy(it => Math.Min(Distance(it.Earlier), Distance(it.Later)))
+            .ToList();
+        _shared = [.. conflicts.Select(it => it.Later.Variable)];
+        _conflicting = conflicts.SelectMany(it => new[] { it.Earlier, it.Later }).ToLookup(usage => usage.Row);
+
+        // A loop would crowd out the rest.
+        _conflicts = [.. conflicts.DistinctBy(it => (it.Earlier.Row.Place, it.Later.Row.Place, it.Later.Task))];
+        var all = told.Union(_conflicts.SelectMany(RowsOf)).OrderBy(row => row.Number).ToList();
+        _rows = [.. all.Where((row, at) => at == 0 || !OnlyGoesOn(row, all[at - 1]))];
+    }
+
+    /// <summary>Null stands for rows that are left out.</summary>
+    public IEnumerable<Row?> Rows()
+    {
+        var kept = _rows.Count <= ShortStory ? [.. _rows] : Choose();
+        var hasGap = false;
+        foreach (var row in _rows)
+        {
+            hasGap |= row.FollowsGap || !kept.Contains(row);
+            if (!kept.Contains(row)) continue;
+            if (hasGap) yield return null;
+            hasGap = false;
+            yield return row;
+        }
+    }
+
+    /// <summary>Returns a row's usages of variables that tasks share.</summary>
+    public IEnumerable<Usage> ValuesOf(Row row) => _conflicting[row]
+        .Concat(row.Usages.Where(usage => _shared.Contains(usage.Variable)).Reverse())
+        .Where(usage => usage.Value is not null).DistinctBy(usage => usage.Number).Take(MostValues)
+        .OrderBy(usage => usage.Number);
+
+    private HashSet<Row> Choose()
+    {
+        HashSet<Row> kept = [.. _turningPoints];
+        foreach (var conflict in _conflicts.TakeWhile(_ => kept.Count < MostWithConflicts))
+            kept.UnionWith(RowsOf(conflict));
+
+        var backwards = Enumerable.Range(0, _rows.Count).Reverse().ToList();
+        var essential = backwards.FindAll(at => kept.Contains(_rows[at]));
+        IEnumerable<int> surroundings =
+        [
+            0, .. essential.Where(at => _turningPoints.Contains(_rows[at])).Select(at => at - 1),
+            .. backwards.Where(at => BeginsTurn(at) || BeginsTurn(at + 1)),
+            .. backwards.Where(at => ValuesOf(_rows[at]).Any()).DistinctBy(at => _rows[at].Place),
+            .. essential.SelectMany(at => new[] { at - 1, at + 1 }), .. essential.Select(at => at - 2),
+        ];
+        foreach (var at in surroundings.Where(at => at >= 0 && at < _rows.Count).TakeWhile(_ => kept.Count < MostRows))
+            kept.Add(_rows[at]);
+
+        // A gap takes as much room as one row.
+        for (var at = 1; at + 1 < _rows.Count; at++)
+            if (kept.Contains(_rows[at - 1]) && kept.Contains(_rows[at + 1])) kept.Add(_rows[at]);
+        return kept;
+    }
+
+    private bool BeginsTurn(int at) => at == 0 || at == _rows.Count || _rows[at].Who?.Owner != _rows[at - 1].Who?.Owner;
+
+    private bool OnlyGoesOn(Row row, Row before) => row.Remark == Story.GoesOn && row.Place == before.Place
+        && row.Who?.Owner == before.Who?.Owner && !ValuesOf(row).Any();
+
+    /// <summary>How far a usage is from the nearest turning point of its own task.</summary>
+    private long Distance(Usage usage) => _turningPoints.Min(
+        row => row.Who?.Owner == usage.Task ? Math.Abs(row.Number - usage.Row.Number) : long.MaxValue);
+
+    private static IEnumerable<Row> RowsOf(Conflict conflict) =>
+        new[] { conflict.Earlier.Row, conflict.Later.Row }.Where(row => row.Place.File is not null);
+}

@@ -1,0 +1,141 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Reference.Coyote.Races;
+using static Mono.Cecil.Cil.Instruction;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>This part hands what a method reads and writes to <see cref="Values"/>, and structs to
+/// <see cref="Tearing"/>.</summary>
+internal sealed partial class AccessPass
+{
+    /// <summary>These sites have numbers of their own, because saved names rely on those of the others.</summary>
+    private int _readOnlySite = (1 << 30) + (int)body.Method.MetadataToken.RID * 67;
+
+    private void PassValue(Instruction access, bool writes, int site)
+    {
+        var type = ValueOf(access);
+
+        // An operand that seems no struct may be one from a missing assembly.
+        if (!CanPass(type) || (access.Operand is TypeReference && !IsStruct(type))) return;
+        Instruction[] note = access.OpCode == OpCodes.Initobj ? [] : IsStruct(type)
+            ? [Create(OpCodes.Dup), CallTo(typeof(Values), nameof(Values.Note), type)]
+            : [Create(OpCodes.Dup), CallTo(typeof(Values), nameof(Values.NoteObject))];
+        if (!writes) body.Append(access, note);
+        if (MayTear(access, type))
+        {
+            body.Append(access, [.. writes ? note : [], .. InParts(access, type, site)]);
+            (access.OpCode, access.Operand) = (OpCodes.Nop, null);
+        }
+        else if (writes) body.Prepend(access, note);
+    }
+
+    private bool MayTear(Instruction access, TypeReference type) => IsStruct(type) && !type.IsPrimitive
+        && type.TryResolve()?.IsEnum != true && access.Previous?.OpCode.OpCodeType != OpCodeType.Prefix
+        && (access is not { OpCode.Code: Code.Ldfld, Operand: FieldReference field }
+            || field.DeclaringType.TryResolve() is { IsValueType: false } || _loadsByAddress.Contains(access));
+
+    private Instruction[] InParts(Instruction access, TypeReference type, int site)
+    {
+        var words = $"{IntentOf(access).Operand}".Split(' ');
+        var intent = $"{words[0]} the rest of {words.ElementAtOrDefault(1) ?? "a struct"}";
+        var field = access.Operand as FieldReference;
+        return access.OpCode.Code switch
+        {
+            Code.Ldfld => [Create(OpCodes.Ldflda, field), .. Call(nameof(Tearing.Read))],
+            Code.Ldsfld => [Create(OpCodes.Ldsflda, field), .. Call(nameof(Tearing.Read))],
+            Code.Stfld => [.. BelowValue(Create(OpCodes.Ldflda, field)), .. Call(nameof(Tearing.Write))],
+            Code.Stsfld => [.. BelowValue(Create(OpCodes.Ldsflda, field)), .. Call(nameof(Tearing.Write))],
+            Code.Ldelem_Any => [Create(OpCodes.Conv_I), .. Call(nameof(Tearing.ReadElement))],
+            Code.Stelem_Any => [.. BelowValue(Create(OpCodes.Conv_I)), .. Call(nameof(Tearing.WriteElement))],
+            Code.Ldobj => Call(nameof(Tearing.Read)),
+            Code.Stobj => Call(nameof(Tearing.Write)),
+            _ => Call(nameof(Tearing.Clear)),
+        };
+
+        Instruction[] Call(string method) =>
+            [Number(site), Create(OpCodes.Ldstr, intent), CallTo(typeof(Tearing), method, type)];
+
+        Instruction[] BelowValue(Instruction change) =>
+            [Create(OpCodes.Stloc, Operand(type, 0)), change, Create(OpCodes.Ldloc, Operand(type, 0))];
+    }
+
+    private void AnnounceReadOnlyField(Instruction load)
+    {
+        var field = (FieldReference)load.Operand;
+        if (field.DeclaringType.TryResolve() is not { IsValueType: true } owner || !CanPass(owner)
+            || !owner.Fields.Any(it => it.IsInitOnly && it.Name == field.Name)) return;
+        body.Prepend(load, Create(OpCodes.Dup), Number(owner.Fields.Count(it => !it.IsStatic) > 1 ? 1 : 0),
+            Number(_readOnlySite++), IntentOf(load), CallTo(typeof(Tearing), nameof(Tearing.BeforeReadOnlyField)));
+    }
+
+    /// <summary>The operand of <c>ldfld</c> may also be a copy of the struct, or a local one.</summary>
+    private bool LoadsByAddress(Instruction load)
+    {
+        if (load.OpCode != OpCodes.Ldfld) return false;
+
+        // LinePass has put a note with two arguments after a call.
+        var source = load.Previous is { Operand: MethodReference { DeclaringType.Name: "Notes", Name: "Back" } } note
+            ? note.Previous.Previous.Previous
+            : load.Previous;
+        return (source.OpCode.Code, source.Operand) switch
+        {
+            (Code.Ldflda or Code.Ldsflda or Code.Ldelema, _) => true,
+            (Code.Ldarg, ParameterDefinition it) when it == body.ThisParameter => _method.DeclaringType.IsValueType,
+            (Code.Ldarg, ParameterDefinition parameter) => IsReference(parameter.ParameterType),
+            (Code.Ldloc, VariableDefinition variable) => IsReference(variable.VariableType),
+            (Code.Call or Code.Callvirt, MethodReference call) => IsReference(call.ReturnType),
+            _ => false,
+        };
+
+        static bool IsReference(TypeReference type) => ((type as IModifierType)?.ElementType ?? type).IsByReference;
+    }
+
+    /// <summary>Returns the type of the variable if this is a call of <c>Interlocked</c> or <c>Volatile</c>.</summary>
+    private static TypeReference? AtomicOf(MethodReference call) =>
+        call.DeclaringType.FullName is "System.Threading.Interlocked" or "System.Threading.Volatile"
+        && call.Parameters is [{ ParameterType: ByReferenceType variable }, ..]
+        && variable.ElementType.WithArgumentsOf(call) is var type && CanPass(type) ? type : null;
+
+    private Instruction[] PassAtomic(MethodReference call, VariableDefinition variable) =>
+    [
+        Create(OpCodes.Ldloc, variable), Create(OpCodes.Ldstr, call.Name), Number(_site),
+        CallTo(typeof(Values), nameof(Values.AfterAtomic), AtomicOf(call)!),
+    ];
+
+    /// <summary>Passes a number or an item that an object of .NET returns, as from a look into a collection.</summary>
+    private Instruction[] PassResult(MethodReference call) =>
+        call.ReturnType is { IsPrimitive: true } or GenericParameter && call.Name != nameof(Action.Invoke)
+        && call.ReturnType.WithArgumentsOf(call) is var type && CanPass(type) ?
+        [
+            Create(OpCodes.Dup), Create(OpCodes.Ldstr, $"{call.Name.Split("get_")[^1]} returned"), Number(_laterSite),
+            CallTo(typeof(Values), nameof(Values.AfterCall), type),
+        ] : [];
+
+    /// <summary>Coyote will swap awaiters and builders for its own types.</summary>
+    private static bool CanPass(TypeReference type) =>
+        type.CanBeBoxed() && !type.FullName.Contains("System.Runtime.CompilerServices", StringComparison.Ordinal);
+
+    /// <summary>A type parameter may be one too.</summary>
+    private static bool IsStruct(TypeReference type) =>
+        type.IsValueType || type.IsPrimitive || type.IsGenericParameter;
+
+    /// <summary>Returns the type of the value that an instruction loads or stores.</summary>
+    private TypeReference ValueOf(Instruction access) => (access.Operand, _method.Module.TypeSystem) switch
+    {
+        (FieldReference field, _) => field.FieldType.WithArgumentsOf(field),
+        (TypeReference type, _) => type.ForSignature(),
+        (_, var types) => access.OpCode.Name.Split('.')[1] switch
+        {
+            "ref" => types.Object,
+            "i" => types.IntPtr,
+            "i8" => types.Int64,
+            "r4" => types.Single,
+            "r8" => types.Double,
+            _ => types.Int32,
+        },
+    };
+
+    private Instruction CallTo(Type type, string name, TypeReference argument) =>
+        Create(OpCodes.Call, new GenericInstanceMethod(Import(type, name)) { GenericArguments = { argument } });
+}
