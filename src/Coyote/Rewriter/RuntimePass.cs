@@ -55,6 +55,7 @@ internal static class RuntimePass
             ("Dispose", nameof(ManualResetEventSlim), "Dispose") => (nameof(Workers.Close), []),
             ("Exit", nameof(Monitor), "Exit") => (nameof(Workers.Exit), []),
             (_, _, "StartMonitoringDeadlocks") => (nameof(Workers.Watch), []),
+            ("SetCurrentExecutionContext", _, "SetSynchronizationContext") => (nameof(Workers.Begin), []),
             (_, nameof(Guid), "NewGuid") => (nameof(Workers.NewId), []),
             _ => null,
         };

@@ -60,6 +60,13 @@ internal sealed class Workers : IDisposable
         else Enable(operation);
     }
 
+    /// <summary>An operation needs its run's <see cref="LocalQueue"/> even before it reaches rewritten code.</summary>
+    public static void Begin(SynchronizationContext context)
+    {
+        SynchronizationContext.SetSynchronizationContext(context);
+        _ = Run.Current;
+    }
+
     public static void Signal(ManualResetEventSlim turn)
     {
         if (turn is Worker worker) WakeAtExit(worker.Turn);
