@@ -16,6 +16,9 @@ internal sealed class Shared
     public readonly Channel<int> Channel = System.Threading.Channels.Channel.CreateBounded<int>(1);
     public readonly Channel<int> Unbounded = System.Threading.Channels.Channel.CreateUnbounded<int>();
     public readonly ManualResetEventSlim Event = new();
+    public readonly AutoResetEvent Turn = new(false);
+    public readonly Semaphore Slots = new(0, 1);
+    public readonly Barrier Barrier = new(2);
     public readonly CountdownEvent Countdown = new(1);
     public readonly ReaderWriterLockSlim Readers = new();
     public readonly BlockingCollection<int> Blocking = new(1);
@@ -31,6 +34,16 @@ internal sealed class Shared
     public bool IsPulsed;
 
     public Shared() => Lazy = new(() => Interlocked.Increment(ref X));
+}
+
+/// <summary>An empty stream whose end waits for a task.</summary>
+internal sealed class GatedStream(Shared shared) : MemoryStream
+{
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        await shared.Inline.Task;
+        return 0;
+    }
 }
 
 /// <summary>One statement. It gets the number of its task, and returns what it has seen.</summary>
@@ -121,6 +134,8 @@ internal static class Statements
             Async("await", (s, _) => s.Inline.Task, SetInline),
             Async("await posted", (s, _) => s.Posted.Task, SetPosted),
             Async("await ValueTask", async (s, _) => await new ValueTask<int>(s.Inline.Task) + s.X, SetInline),
+            Async("CopyToAsync", async (s, _) => { await new GatedStream(s).CopyToAsync(Stream.Null); return s.X; },
+                SetInline),
             Async("ContinueWith", (s, _) => s.Posted.Task.ContinueWith(_ => s.X), SetPosted),
             Async("WhenAll", async (s, _) => (await Task.WhenAll(s.Inline.Task, s.Posted.Task))[1], SetBoth),
             Async("WhenAny", async (s, _) => await Task.WhenAny(s.Inline.Task, s.Posted.Task) == s.Inline.Task ? 1 : 0,
@@ -132,6 +147,9 @@ internal static class Statements
             new("Register", Register),
             Async("Run Cancel", async (s, _) => { await Task.Run(s.Cancellation.Cancel); return 0; }),
             Async("CancelAsync", async (s, _) => { await s.Cancellation.CancelAsync(); return 0; }),
+            new("CancelAsync, read Y", (s, _) => s.Cancellation.CancelAsync().IsCompleted ? -1 : s.Y),
+            Async("Register, DisposeAsync", RegisterAndDisposeAsync),
+            Async("factory token", (s, _) => new TaskFactory(s.Cancellation.Token).StartNew(() => s.Y)),
             Async("Delay token", async (s, _) => { await Task.Delay(1, s.Cancellation.Token); return s.Y; }),
             Async("Run token", (s, _) => Task.Run(() => s.Y, s.Cancellation.Token)),
             Async("Task.WaitAsync", (s, _) => s.Inline.Task.WaitAsync(s.Cancellation.Token), Cancel),
@@ -172,6 +190,16 @@ internal static class Statements
             Async("WaitToReadAsync", async (s, _) => await s.Channel.Reader.WaitToReadAsync() ? 1 : 0, Close),
             Async("WriteAsync", async (s, n) => { await s.Channel.Writer.WriteAsync(n); return 0; }, Close),
             Async("ReadAllAsync", ReadAllAsync, CloseUnbounded),
+        ],
+        [
+            new("handle Set", (s, _) => s.Turn.Set() ? 1 : 0),
+            new("handle Reset", (s, _) => s.Turn.Reset() ? 1 : 0),
+            new("handle Release", (s, _) => s.Slots.Release()),
+            new("WaitOne 0", (s, _) => s.Turn.WaitOne(0) ? 1 : 0),
+            new("WaitOne 1 ms", (s, _) => s.Turn.WaitOne(1) ? 1 : 0),
+            new("WaitAny 0", (s, _) => WaitHandle.WaitAny([s.Turn, s.Slots], 0)),
+            new("WaitAll 1 ms", (s, _) => WaitHandle.WaitAll([s.Turn, s.Slots], 1) ? 1 : 0),
+            new("SignalAndWait 1 ms", (s, _) => s.Barrier.SignalAndWait(1) ? 1 : 0),
         ],
         [
             new("Enqueue", (s, n) => { s.Queue.Enqueue(n); return 0; }),
@@ -246,6 +274,12 @@ internal static class Statements
     {
         s.Cancellation.Token.Register(() => Interlocked.Increment(ref s.Y));
         return 0;
+    }
+
+    private static async Task<int> RegisterAndDisposeAsync(Shared s, int task)
+    {
+        await s.Cancellation.Token.Register(() => Interlocked.Increment(ref s.Y)).DisposeAsync();
+        return s.Y;
     }
 
     private static int AwaitPulse(Shared s, int task)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Reference.Coyote.Runs;
 using CoyoteTasks = Microsoft.Coyote.Rewriting.Types.Threading.Tasks;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Runtime.CompilerServices;
 
@@ -11,6 +12,27 @@ internal static class Awaitables
 {
     private const UnsafeAccessorKind Field = UnsafeAccessorKind.Field;
     private const string OnContext = "_continueOnCapturedContext";
+
+    public static Theirs.ConfiguredTaskAwaitable ConfigureAwait(this Task self, bool keepsContext) => Leaves(keepsContext)
+        ? ConfigureAwait(self, ConfigureAwaitOptions.None)
+        : CoyoteTasks.Task.ConfigureAwait(self, keepsContext);
+
+    public static Theirs.ConfiguredTaskAwaitable<T> ConfigureAwait<T>(this Task<T> self, bool keepsContext) =>
+        Leaves(keepsContext)
+            ? ConfigureAwait(self, ConfigureAwaitOptions.None)
+            : CoyoteTasks.Task<T>.ConfigureAwait(self, keepsContext);
+
+    public static Theirs.ConfiguredValueTaskAwaitable ConfigureAwait(this ref ValueTask self, bool keepsContext)
+    {
+        var awaitable = CoyoteTasks.ValueTask.ConfigureAwait(ref self, keepsContext);
+        return Leaves(keepsContext) ? With(awaitable, self.ConfigureAwait(false).GetAwaiter()) : awaitable;
+    }
+
+    public static Theirs.ConfiguredValueTaskAwaitable<T> ConfigureAwait<T>(this ref ValueTask<T> self, bool keepsContext)
+    {
+        var awaitable = CoyoteTasks.ValueTask<T>.ConfigureAwait(ref self, keepsContext);
+        return Leaves(keepsContext) ? With(awaitable, self.ConfigureAwait(false).GetAwaiter()) : awaitable;
+    }
 
     public static Theirs.ConfiguredTaskAwaitable ConfigureAwait(this Task self, ConfigureAwaitOptions options)
     {
@@ -38,7 +60,7 @@ internal static class Awaitables
         var enumerator = Fields<T>.SourceOf(ref self);
         var moved = enumerator.MoveNextAsync();
         Control.CheckValueTask(moved, "System.Collections.Generic.IAsyncEnumerator.MoveNextAsync");
-        return CoyoteTasks.ValueTask<bool>.ConfigureAwait(ref moved, Fields<T>.KeepsContext(ref self));
+        return ConfigureAwait(ref moved, Fields<T>.KeepsContext(ref self));
     }
 
     public static Theirs.ConfiguredValueTaskAwaitable DisposeAsync<T>(
@@ -52,11 +74,22 @@ internal static class Awaitables
     {
         var disposed = Timers.DisposeAsync(source);
         Control.CheckValueTask(disposed, "System.IAsyncDisposable.DisposeAsync");
-        return CoyoteTasks.ValueTask.ConfigureAwait(ref disposed, keepsContext);
+        return ConfigureAwait(ref disposed, keepsContext);
+    }
+
+    /// <summary>Coyote's awaitables always keep the context, which is right only for its own.</summary>
+    private static bool Leaves(bool keepsContext) => !keepsContext && Contexts.IsCustom;
+
+    private static T With<T>(T awaitable, object realAwaiter) where T : struct
+    {
+        object outer = awaitable, inner = Internals.Member(outer, "Awaiter")!;
+        inner.GetType().GetField("Awaiter", Internals.Any)!.SetValue(inner, realAwaiter);
+        typeof(T).GetField("Awaiter", Internals.Any)!.SetValue(outer, inner);
+        return (T)outer;
     }
 
     private static ConfigureAwaitOptions OnCoyotesContext(ConfigureAwaitOptions options) =>
-        Control.IsOn ? options | ConfigureAwaitOptions.ContinueOnCapturedContext : options;
+        Control.IsOn && !Contexts.IsCustom ? options | ConfigureAwaitOptions.ContinueOnCapturedContext : options;
 
     [UnsafeAccessor(Field, Name = "Awaiter")]
     private static extern ref Theirs.ConfiguredTaskAwaitable.ConfiguredTaskAwaiter AwaiterOf(

@@ -90,13 +90,16 @@ internal static class Continuations
     public static void Start(this Task self, TaskScheduler scheduler) =>
         self.Start(StandsForPool(scheduler, nameof(Start)) ? CoyoteTask.Factory.Scheduler! : scheduler);
 
+    internal static bool IsControlled(TaskScheduler scheduler) =>
+        SchedulerPairs.IsOfRun(scheduler) || RewritingEngine.IsAssemblyRewritten(scheduler.GetType().Assembly);
+
     /// <summary>Also reports a scheduler whose threads Coyote doesn't know.</summary>
     internal static bool StandsForPool(TaskScheduler scheduler, string call)
     {
         if (!Control.IsOn || scheduler is null) return false;
         if (scheduler == TaskScheduler.Default || scheduler == CoyoteTask.Factory.Scheduler) return true;
         var type = scheduler.GetType();
-        if (type.Name != "SynchronizationContextTaskScheduler" && !RewritingEngine.IsAssemblyRewritten(type.Assembly))
+        if (type.Name != "SynchronizationContextTaskScheduler" && !IsControlled(scheduler))
             Control.ReportConcurrency($"System.Threading.Tasks.Task.{call} on {type.FullName}");
         return false;
     }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -24,17 +23,6 @@ internal static class PackageGuids
     public static Guid CreateVersion7(DateTimeOffset time) => Guid.CreateVersion7(time);
 }
 
-[Replaces(typeof(SynchronizationContext), OnlyInPackages = true)]
-internal static class PackageContexts
-{
-    /// <summary>Without Coyote's context, the next <c>await</c> would resume on the thread pool.</summary>
-    public static void SetSynchronizationContext(SynchronizationContext? context)
-    {
-        if (Run.Current is { } run) context ??= (SynchronizationContext?)Internals.Member(run.Runtime, "SyncContext");
-        SynchronizationContext.SetSynchronizationContext(context);
-    }
-}
-
 /// <summary>The first edition doesn't switch at a package's static semaphore.</summary>
 [Replaces(typeof(SemaphoreSlim), OnlyInPackages = true)]
 internal static class PackageSemaphores
@@ -46,19 +34,4 @@ internal static class PackageSemaphores
         && new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.Name == ".cctor")
             ? new(count, most)
             : RunSemaphore.Create(count, most);
-}
-
-/// <summary>Coyote has no model of a <see cref="SpinLock"/>. So while a task holds one, no other may run and wait
-/// for it.</summary>
-internal static class PackageLocks
-{
-    public static void Enter()
-    {
-        if (Control.IsOn) SchedulingPoint.Suppress();
-    }
-
-    public static void Exit()
-    {
-        if (Control.IsOn) SchedulingPoint.Resume();
-    }
 }

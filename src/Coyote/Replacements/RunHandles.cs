@@ -20,15 +20,18 @@ internal sealed class RunHandles
     /// <summary>Returns the index of the handle that was taken, or <see cref="WaitHandle.WaitTimeout"/>.</summary>
     public int Wait(WaitHandle[] handles, bool needsAll, int timeout)
     {
-        // A mutex would belong to whichever thread has tried it.
-        if (handles?.Any(handle => handle is Mutex) == true) Control.ReportConcurrency("System.Threading.Mutex.WaitOne");
         ArgumentOutOfRangeException.ThrowIfLessThan(timeout, Timeout.Infinite);
         Step();
-        var taken = Take(handles!, needsAll);
-        if (taken != WaitHandle.WaitTimeout || timeout == 0) return taken;
+        var taken = Take(handles, needsAll);
+        return taken != WaitHandle.WaitTimeout || timeout == 0 ? taken : Await(handles, needsAll, timeout);
+    }
 
+    /// <summary>The same for a wait that has begun, which goes on if a handle is disposed.</summary>
+    public int Await(WaitHandle[] handles, bool needsAll, int timeout)
+    {
+        var taken = WaitHandle.WaitTimeout;
         var isOver = () => taken != WaitHandle.WaitTimeout
-            || (!handles!.Any(IsClosed) && (taken = Take(handles!, needsAll)) != WaitHandle.WaitTimeout);
+            || (taken = Take(handles = Array.ConvertAll(handles, Open), needsAll)) != WaitHandle.WaitTimeout;
         _waits.Add(isOver);
         Deadline.Await(isOver, timeout);
         _waits.Remove(isOver);
@@ -54,8 +57,12 @@ internal sealed class RunHandles
 
     private static bool IsClosed(WaitHandle handle) => handle.SafeWaitHandle.IsClosed;
 
+    private static WaitHandle Open(WaitHandle handle) => IsClosed(handle) ? new ManualResetEvent(false) : handle;
+
     private int Take(WaitHandle[] handles, bool needsAll)
     {
+        // A mutex would belong to whichever thread has tried it.
+        if (handles.Any(handle => handle is Mutex)) Control.ReportConcurrency("System.Threading.Mutex.WaitOne");
         var taken = !needsAll ? WaitHandle.WaitAny(handles, 0)
             : WaitHandle.WaitAll(handles, 0) ? 0 : WaitHandle.WaitTimeout;
         if (taken == WaitHandle.WaitTimeout) return taken;

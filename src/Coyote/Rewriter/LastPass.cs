@@ -63,11 +63,10 @@ internal sealed partial class LastPass(ModuleDefinition module, ReplacementTable
 
     private MethodReference Import(Type type, string name) => module.ImportReference(replacements.MethodOf(type, name));
 
-    /// <summary>The members of these types that can block have a replacement.</summary>
-    [GeneratedRegex(@"^System\.Threading\.(ManualResetEventSlim|ReaderWriterLockSlim)\.")]
+    /// <summary>The members of these types that can block or start work have a replacement.</summary>
+    [GeneratedRegex(@"^System\.Threading\.(ManualResetEventSlim|ReaderWriterLockSlim|\w+Context)\.")]
     private static partial Regex Replaced();
 
-    [GeneratedRegex(@"^System\.(Diagnostics\.Process\.(Dispose|Refresh|Close)"
-        + @"|Threading\.(ExecutionContext|SynchronizationContext|SpinLock(?!\.TryEnter)))")]
+    [GeneratedRegex(@"^System\.(Diagnostics\.Process\.(Dispose|Refresh|Close)|Threading\.SpinLock(?!\.TryEnter))")]
     private static partial Regex HarmlessInPackages();
 }

@@ -23,7 +23,7 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             else if (isCall && UncontrolledCalls.ReporterOf(call) is { } reporter) Report(instruction, call, reporter);
             else if (isCall && AwaitsOnlyItsArgument(call)) Adopt(instruction, call);
             else if (isCall && AwaitedDelegateOf(call) is { } awaited) Block(instruction, call, awaited);
-            else if (isCall && IsValueTask(call.ReturnType)) CheckResult(instruction, call);
+            else if (isCall && IsValueTask(call.ReturnType) && !IsCoyotesBuilder(call)) CheckResult(instruction, call);
         }
         if (_changed) body.OptimizeMacros();
     }
@@ -63,6 +63,9 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
 
     public static bool IsValueTask(TypeReference type) => type is not ByReferenceType and not ArrayType
         && type.GetElementType() is { Namespace: "System.Threading.Tasks", Name: "ValueTask" or "ValueTask`1" };
+
+    private static bool IsCoyotesBuilder(MethodReference call) =>
+        call.DeclaringType.Name is "AsyncValueTaskMethodBuilder" or "AsyncValueTaskMethodBuilder`1";
 
     /// <summary>These assertions resume in their caller's context, so they are under control as they are.</summary>
     private static bool AwaitsOnlyItsArgument(MethodReference call) => (call.DeclaringType.FullName, call.Name)

@@ -6,8 +6,8 @@ using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Makes a copy of Coyote's runtime that gets its threads from <see cref="Workers"/>. That changes only the
-/// speed, so tests also work with the original.</summary>
+/// <summary>Makes a copy of Coyote's runtime that gets its threads from <see cref="Workers"/>. It also keeps control
+/// under a test's own <see cref="SynchronizationContext"/>. Other tests work with the original too.</summary>
 internal static class RuntimePass
 {
     private static readonly Version KnownVersion = new(1, 7, 11, 0);
@@ -56,6 +56,7 @@ internal static class RuntimePass
             ("Exit", nameof(Monitor), "Exit") => (nameof(Workers.Exit), []),
             (_, _, "StartMonitoringDeadlocks") => (nameof(Workers.Watch), []),
             ("SetCurrentExecutionContext", _, "SetSynchronizationContext") => (nameof(Workers.Begin), []),
+            ("TryGetFromSynchronizationContext", _, "get_Current") => (nameof(Workers.Context), []),
             (_, nameof(Guid), "NewGuid") => (nameof(Workers.NewId), []),
             _ => null,
         };

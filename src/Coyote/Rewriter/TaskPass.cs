@@ -8,7 +8,7 @@ using static Mono.Cecil.Cil.Instruction;
 namespace Reference.Coyote.Rewriter;
 
 /// <summary>Registers with <see cref="Faults"/> each task that a method gets from another assembly, where all tasks
-/// originate, and redirects <c>ContinueWith</c> to <see cref="Continuations"/>.</summary>
+/// originate, and redirects <c>ContinueWith</c> and <c>StartNew</c>.</summary>
 internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, bool isPackage)
 {
     private const string Tasks = "System.Threading.Tasks";
@@ -28,10 +28,11 @@ internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, b
             var result = instruction.OpCode == OpCodes.Newobj ? call.DeclaringType : call.ReturnType;
             if (IsTask(result) || (MethodPass.IsValueTask(result) && instruction.OpCode != OpCodes.Newobj))
                 body.Append(instruction, Watch(result, call));
+            if (call is { Name: "StartNew", DeclaringType.Namespace: Tasks }) Pack(instruction, call, typeof(Starting));
             if (!IsTask(call.DeclaringType)) continue;
             if (call.Name is "get_IsFaulted" or "get_IsCompletedSuccessfully" or "get_Status" or "get_Exception")
                 body.Prepend(instruction, Create(OpCodes.Dup), CallTo(typeof(Faults), nameof(Faults.Inspects)));
-            else if (call.Name == nameof(Task.ContinueWith)) Continue(instruction, call);
+            else if (call.Name == nameof(Task.ContinueWith)) Pack(instruction, call, typeof(Continuing));
         }
         body.OptimizeMacros();
     }
@@ -58,11 +59,11 @@ internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, b
         && machine.Resolve().Fields.Any(field => field.Name.StartsWith("<>u__", StringComparison.Ordinal)
             && !field.FieldType.FullName.StartsWith("System.Runtime.CompilerServices.", StringComparison.Ordinal));
 
-    /// <summary>Packs the optional arguments into one, so that eight replacements serve all forty overloads.</summary>
-    private void Continue(Instruction instruction, MethodReference call)
+    /// <summary>Packs the optional arguments into one, so that a few replacements serve all overloads.</summary>
+    private void Pack(Instruction instruction, MethodReference call, Type arguments)
     {
         var required = call.Parameters.TakeWhile(parameter => parameter.ParameterType.Namespace == "System").ToList();
-        var pack = replacements.MethodOf(typeof(Continuing), call.Parameters.Skip(required.Count).ToList() switch
+        var pack = replacements.MethodOf(arguments, call.Parameters.Skip(required.Count).ToList() switch
         {
             [] => nameof(Continuing.Default),
             [var only] => $"With{only.ParameterType.Name}",

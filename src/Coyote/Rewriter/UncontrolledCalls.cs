@@ -18,7 +18,6 @@ internal static class UncontrolledCalls
     {
         // Only the constructor of a subclass has no replacement.
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
-        ("System.Threading.Barrier", "SignalAndWait") => true,
         // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
         ("System.Threading.Tasks.Parallel", "ForEach") => true,
         ("System.Collections.Concurrent.BlockingCollection", var name) =>

@@ -17,7 +17,7 @@ internal sealed class ForeignCalls
     private readonly Run _run;
     private readonly List<Call> _calls = [];
     private readonly List<object> _ready = [], _running = [];
-    private bool _hasWorker;
+    private bool _hasWorker, _controlsAll;
 
     private sealed record Call(object Source, string Name, Func<bool> HasEnded);
 
@@ -42,12 +42,16 @@ internal sealed class ForeignCalls
     public bool TryControl(object source, string name, Func<bool> hasEnded)
     {
         if (!WaitsForRun(source)) return false;
-        _ = Clock.Use();
         _calls.Add(new(source, name, hasEnded));
-        _run.Execution?.Tasks.Tie(Use.Write);
-        ExploredThread.Touches(Location.Progress, Use.Write);
-        if (!_hasWorker) StartWorker();
+        Begin();
         return true;
+    }
+
+    /// <summary>From here on, each work item becomes an operation even if no call waits.</summary>
+    public void ControlAllWork()
+    {
+        _controlsAll = true;
+        Begin();
     }
 
     /// <summary>Work for which no call waits, such as a test framework's, belongs to the real pool.</summary>
@@ -56,6 +60,14 @@ internal sealed class ForeignCalls
         if (_hasWorker || !HasWork()) return;
         foreach (var item in _ready) ThreadPool.UnsafeQueueUserWorkItem(LocalQueue.Execute, item, preferLocal: false);
         _ready.Clear();
+    }
+
+    private void Begin()
+    {
+        _ = Clock.Use();
+        _run.Execution?.Tasks.Tie(Use.Write);
+        ExploredThread.Touches(Location.Progress, Use.Write);
+        if (!_hasWorker) StartWorker();
     }
 
     private bool HasWork()
@@ -82,7 +94,7 @@ internal sealed class ForeignCalls
     private void Work()
     {
         ExploredThread.Current?.RunsLibrary();
-        PauseUntil(() => HasWork() || Unfinished() is []);
+        PauseUntil(() => HasWork() || (!_controlsAll && Unfinished() is []));
         _hasWorker = false;
         if (_ready is not [var item, ..]) return;
         _ready.RemoveAt(0);

@@ -59,6 +59,31 @@ public class Fidelity
     });
 
     [Fact]
+    public Task A_Barrier_holds_tasks_until_all_have_arrived() => Passes(async () =>
+    {
+        var (phases, arrived) = (0, 0);
+        var barrier = new Barrier(2, _ => phases++);
+        Assert.False(barrier.SignalAndWait(1));
+        await Twice(() =>
+        {
+            Interlocked.Increment(ref arrived);
+            barrier.SignalAndWait();
+            Assert.Equal((1, 2), (phases, arrived));
+        });
+    });
+
+    [Fact]
+    public Task RegisterWaitForSingleObject_calls_back_until_it_is_unregistered() => Passes(async () =>
+    {
+        var (signal, done, called) = (new Semaphore(2, 2), new ManualResetEvent(false), new SemaphoreSlim(0));
+        var wait = ThreadPool.RegisterWaitForSingleObject(signal, (_, _) => called.Release(), null, -1, false);
+        await Task.WhenAll(called.WaitAsync(), called.WaitAsync());
+        Assert.True(wait.Unregister(done) && done.WaitOne());
+        signal.Release();
+        Assert.True(signal.WaitOne(0));
+    });
+
+    [Fact]
     public Task A_new_HttpRequestMessage_has_no_headers() =>
         Passes(() => Task.Run(() => Assert.Empty(new HttpRequestMessage(HttpMethod.Get, "/").Headers)));
 }

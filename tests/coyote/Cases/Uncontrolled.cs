@@ -3,6 +3,7 @@ namespace Cases;
 public class Uncontrolled
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    private static readonly ConcurrentExclusiveSchedulerPair MadeOutside = new();
 
     [Fact]
     public void Real_timers_fail_by_name()
@@ -14,7 +15,7 @@ public class Uncontrolled
 
     [Fact]
     public void A_scheduler_with_its_own_threads_fails_with_the_setting_that_allows_it() => Explains(
-        () => Task.Delay(1).ContinueWith(_ => { }, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler),
+        () => Task.Delay(1).ContinueWith(_ => { }, MadeOutside.ExclusiveScheduler),
         "Task.ContinueWith", @"\n  configure: c => c.WithPartiallyControlledConcurrencyAllowed\(\)");
 
     [Fact]

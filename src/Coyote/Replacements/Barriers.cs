@@ -1,0 +1,62 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.Deadline;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Only the last participant makes the real call, which ends the phase. The others count themselves in, and
+/// wait for the next phase.</summary>
+[Replaces(typeof(Barrier))]
+internal static class Barriers
+{
+    private const int OneArrival = 1 << 16;
+
+    public static void SignalAndWait(this Barrier self) => SignalAndWait(self, -1, default);
+
+    public static void SignalAndWait(this Barrier self, CancellationToken token) => SignalAndWait(self, -1, token);
+
+    public static bool SignalAndWait(this Barrier self, int timeout) => SignalAndWait(self, timeout, default);
+
+    public static bool SignalAndWait(this Barrier self, TimeSpan timeout) => SignalAndWait(self, Ms(timeout), default);
+
+    public static bool SignalAndWait(this Barrier self, TimeSpan timeout, CancellationToken token) =>
+        SignalAndWait(self, Ms(timeout), token);
+
+    public static bool SignalAndWait(this Barrier self, int timeout, CancellationToken token)
+    {
+        if (!Control.Controls("System.Threading.Barrier.SignalAndWait")) return self.SignalAndWait(timeout, token);
+        if (Control.SwitchesAtLocks) Operation.ScheduleNext();
+        if (self.ParticipantsRemaining <= 1 || timeout < -1 || token.IsCancellationRequested
+            || Internals.Member(self, "_disposed") is true || ActionCallerOf(self) == Environment.CurrentManagedThreadId)
+            return self.SignalAndWait(timeout, token);
+
+        var (phase, isWaiting) = (self.CurrentPhaseNumber, true);
+        CountsOf(self) += OneArrival;
+        Run.Current!.Ended += () => Leave();
+        Notes.Wants("a barrier");
+        Await(() => self.CurrentPhaseNumber != phase || token.IsCancellationRequested, timeout);
+
+        // Once the action of the phase has begun, it is too late to leave.
+        Internals.PauseUntil(() => ActionCallerOf(self) == 0);
+        if (Leave())
+        {
+            token.ThrowIfCancellationRequested();
+            return false;
+        }
+        return Internals.Member(self, "_exception") is Exception error ? throw new BarrierPostPhaseException(error) : true;
+
+        bool Leave()
+        {
+            if (!isWaiting || self.CurrentPhaseNumber != phase || ActionCallerOf(self) != 0) return false;
+            (isWaiting, CountsOf(self)) = (false, CountsOf(self) - OneArrival);
+            return true;
+        }
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_currentTotalCount")]
+    private static extern ref int CountsOf(Barrier barrier);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_actionCallerID")]
+    private static extern ref int ActionCallerOf(Barrier barrier);
+}

@@ -1,0 +1,66 @@
+using Reference.Coyote.Assemblies;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Coyote's context stands for the thread pool, so rewritten code sees null in its place. Under a context of
+/// the test's own, continuations that leave it reach the run through its <see cref="LocalQueue"/>.</summary>
+[Replaces(typeof(SynchronizationContext))]
+internal static class Contexts
+{
+    /// <summary>Whether an <c>await</c> would go on in a context or a scheduler of the test's own.</summary>
+    internal static bool IsCustom => Run.Current is { ForeignCalls: not null }
+        && Captured() is { } context && !IsCoyotes(context);
+
+    public static SynchronizationContext? get_Current() => SynchronizationContext.Current is var context
+        && (IsCoyotes(context) || context is OfScheduler) && Control.FullRun is not null ? null : context;
+
+    public static void SetSynchronizationContext(SynchronizationContext? context)
+    {
+        if (context is null && Run.Current is { } run) context = Of(run);
+        else if (Control.FullRun is { } full) full.ForeignCalls!.ControlAllWork();
+        else if (Internals.OperationOfThread is not null && !RewrittenPackageAttribute.IsOnCaller)
+            Control.ReportConcurrency("System.Threading.SynchronizationContext.SetSynchronizationContext");
+        SynchronizationContext.SetSynchronizationContext(context);
+    }
+
+    public static void Post(this SynchronizationContext self, SendOrPostCallback callback, object? state)
+    {
+        var post = self.Post;
+        if (post.Method.DeclaringType == typeof(SynchronizationContext)) BasePost(self, callback, state);
+        else post(callback, state);
+    }
+
+    public static void BasePost(this SynchronizationContext _, SendOrPostCallback callback, object? state) =>
+        WorkItems.QueueUserWorkItem(callback.Invoke, state, preferLocal: false);
+
+    /// <summary>Coyote's awaiters and builders call this, because they find their run by its context.</summary>
+    internal static SynchronizationContext? ForAwaiters() =>
+        IsCustom ? Of(Run.Current!) : SynchronizationContext.Current;
+
+    /// <summary>An <c>await</c> prefers any context to the current scheduler, so that gets a context too. .NET restores
+    /// the old one when the task ends.</summary>
+    private static SynchronizationContext? Captured()
+    {
+        var (context, scheduler) = (SynchronizationContext.Current, TaskScheduler.Current);
+        if (scheduler == TaskScheduler.Default || !IsCoyotes(context) || !Continuations.IsControlled(scheduler))
+            return context;
+        SetSynchronizationContext(new OfScheduler(scheduler));
+        return SynchronizationContext.Current;
+    }
+
+    private static bool IsCoyotes(SynchronizationContext? context) =>
+        context?.GetType().Assembly == Internals.OperationType.Assembly;
+
+    private static SynchronizationContext Of(Run run) =>
+        (SynchronizationContext)Internals.Member(run.Runtime, "SyncContext")!;
+
+    private sealed class OfScheduler(TaskScheduler scheduler) : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback callback, object? state) => Task.Factory.StartNew(() =>
+        {
+            _ = Captured();
+            callback(state);
+        }, CancellationToken.None, TaskCreationOptions.None, scheduler);
+    }
+}

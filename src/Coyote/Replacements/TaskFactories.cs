@@ -1,0 +1,65 @@
+using Reference.Coyote.Runs;
+using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>The optional arguments of <c>StartNew</c>. The factory supplies those that are null.</summary>
+internal sealed record Starting(CancellationToken? Token, TaskCreationOptions? Options, TaskScheduler? Scheduler)
+{
+    public static Starting Default() => new(null, null, null);
+
+    public static Starting WithCancellationToken(CancellationToken token) => new(token, null, null);
+
+    public static Starting WithTaskCreationOptions(TaskCreationOptions options) => new(null, options, null);
+
+    public static Starting WithAll(CancellationToken token, TaskCreationOptions options, TaskScheduler scheduler) =>
+        new(token, options, scheduler ?? throw new ArgumentNullException(nameof(scheduler)));
+
+    public TTask Start<TTask>(TaskFactory from, Func<CancellationToken, TaskCreationOptions, TaskScheduler, TTask> start)
+        where TTask : Task
+    {
+        // Coyote's factory stands for Task.Factory, and may come from a run that is over.
+        if (Run.Current is { IsFirstEdition: true }) from = new(TaskScheduler.Default);
+        else if (from.Scheduler?.GetType().Assembly == Internals.OperationType.Assembly) from = Task.Factory;
+        var (token, options) = (Token ?? from.CancellationToken, Options ?? from.CreationOptions);
+        var scheduler = Scheduler ?? from.Scheduler ?? TaskScheduler.Current;
+        if (scheduler == TaskScheduler.Default && CoyoteTask.Factory.Scheduler is { } pool)
+            return start(token, options | TaskCreationOptions.HideScheduler, pool);
+        _ = Continuations.StandsForPool(scheduler, "Factory.StartNew");
+        return Internals.Adopt(start(token, options, scheduler));
+    }
+}
+
+/// <summary>Coyote's versions ignore the factory's scheduler, token and options, even outside a run.</summary>
+[Replaces(typeof(TaskFactory))]
+internal static class TaskFactories
+{
+    public static TaskScheduler? get_Scheduler(this TaskFactory self) => self.Scheduler;
+
+    public static CancellationToken get_CancellationToken(this TaskFactory self) => self.CancellationToken;
+
+    public static TaskCreationOptions get_CreationOptions(this TaskFactory self) => self.CreationOptions;
+
+    public static TaskContinuationOptions get_ContinuationOptions(this TaskFactory self) => self.ContinuationOptions;
+
+    public static Task StartNew(this TaskFactory self, Action body, Starting how) =>
+        how.Start(self, (token, options, scheduler) => self.StartNew(body, token, options, scheduler));
+
+    public static Task StartNew(this TaskFactory self, Action<object?> body, object? state, Starting how) =>
+        how.Start(self, (token, options, scheduler) => self.StartNew(body, state, token, options, scheduler));
+
+    public static Task<T> StartNew<T>(this TaskFactory self, Func<T> body, Starting how) =>
+        how.Start(self, (token, options, scheduler) => self.StartNew(body, token, options, scheduler));
+
+    public static Task<T> StartNew<T>(this TaskFactory self, Func<object?, T> body, object? state, Starting how) =>
+        how.Start(self, (token, options, scheduler) => self.StartNew(body, state, token, options, scheduler));
+
+    public static Task<T> StartNew<T>(this TaskFactory<T> self, Func<T> body, Starting how) =>
+        StartNew(Untyped(self), body, how);
+
+    public static Task<T> StartNew<T>(this TaskFactory<T> self, Func<object?, T> body, object? state, Starting how) =>
+        StartNew(Untyped(self), body, state, how);
+
+    private static TaskFactory Untyped<T>(TaskFactory<T> self) =>
+        new(self.CancellationToken, self.CreationOptions, self.ContinuationOptions, self.Scheduler);
+}
