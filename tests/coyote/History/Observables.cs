@@ -1,0 +1,50 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Reactive.Subjects;
+
+namespace History;
+
+public static class Observables
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    /// <summary>The timer of the first value discards the second.</summary>
+    [Bug("dotnet/reactive/issues/1493")]
+    public static async Task Rx_Throttle_emits_the_last_value()
+    {
+        var (source, last) = (new Subject<int>(), 0);
+        using var subscription = source.Throttle(Second).Subscribe(value => last = value);
+        source.OnNext(1);
+        await Task.Delay(Second);
+        source.OnNext(2);
+        source.OnCompleted();
+        Assert.Equal(2, last);
+    }
+
+    /// <summary>The timer takes a buffer from the queue that completion has emptied.</summary>
+    [Bug("dotnet/reactive/commit/2e41dfe5")]
+    public static async Task Rx_Buffer_completes_while_its_timer_ticks()
+    {
+        var (source, values) = (new Subject<int>(), new List<int>());
+        using var subscription = source.Buffer(Second, 2 * Second).Subscribe(values.AddRange);
+        source.OnNext(1);
+        await Task.Delay(Second);
+        source.OnCompleted();
+        await Task.Delay(Second);
+        Assert.Equal([1], values);
+    }
+
+    /// <summary>Work that is in flight schedules its next step, which throws on the scheduler's own thread.</summary>
+    [Bug("dotnet/reactive/issues/286")]
+    public static async Task Rx_EventLoopScheduler_is_disposed_with_work_in_flight()
+    {
+        var (source, seen) = (new Subject<int>(), 0);
+        using (Observable.Using(() => new EventLoopScheduler(), source.ObserveOn).Subscribe(_ => seen++))
+        {
+            source.OnNext(1);
+            source.OnNext(2);
+        }
+        await Task.Delay(Second);
+        Assert.InRange(seen, 0, 2);
+    }
+}

@@ -1,0 +1,62 @@
+using System.Diagnostics.Metrics;
+using log4net.Appender;
+using log4net.Core;
+using log4net.Repository.Hierarchy;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
+
+namespace History;
+
+public static class Telemetry
+{
+    /// <summary>The second task gets the new logger before it has a parent.</summary>
+    [Bug("apache/logging-log4net/pull/294")]
+    public static async Task Log4net_delivers_the_first_messages_of_a_logger()
+    {
+        var (hierarchy, appender) = (new Hierarchy { Configured = true }, new MemoryAppender { Fix = FixFlags.None });
+        hierarchy.Root.AddAppender(appender);
+        await Task.WhenAll(Task.Run(Log), Task.Run(Log));
+        Assert.Equal(2, appender.GetEvents().Length);
+
+        void Log() => hierarchy.GetLogger("Orders").Log(typeof(Telemetry), Level.Info, "placed", null);
+    }
+
+    /// <summary>A whole update comes between the check that a point is idle and its reclamation.</summary>
+    [Bug("open-telemetry/opentelemetry-dotnet/pull/5546")]
+    public static async Task OpenTelemetry_exports_each_measurement()
+    {
+        var settings = new ConfigurationBuilder().AddInMemoryCollection(
+            [new("OTEL_DOTNET_EXPERIMENTAL_METRICS_RECLAIM_UNUSED_METRIC_POINTS", "true")]).Build();
+        var exporter = new SumExporter();
+        var reader = new BaseExportingMetricReader(exporter)
+        {
+            TemporalityPreference = MetricReaderTemporalityPreference.Delta,
+        };
+        using var meter = new Meter("Shop");
+        using var provider = Sdk.CreateMeterProviderBuilder()
+            .ConfigureServices(services => services.AddSingleton<IConfiguration>(settings))
+            .SetMaxMetricPointsPerMetricStream(4).AddMeter(meter.Name).AddReader(reader).Build();
+        var orders = meter.CreateCounter<long>("orders");
+        Count();
+        reader.Collect();
+        await Task.WhenAll(Task.Run(Count), Task.Run(() => reader.Collect()));
+        reader.Collect();
+        Assert.Equal(2, exporter.Sum);
+
+        void Count() => orders.Add(1, new KeyValuePair<string, object?>("country", "NL"));
+    }
+
+    private sealed class SumExporter : BaseExporter<Metric>
+    {
+        public long Sum { get; private set; }
+
+        public override ExportResult Export(in Batch<Metric> batch)
+        {
+            foreach (var metric in batch)
+                foreach (var point in metric.GetMetricPoints()) Sum += point.GetSumLong();
+            return ExportResult.Success;
+        }
+    }
+}
