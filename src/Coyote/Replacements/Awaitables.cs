@@ -13,9 +13,10 @@ internal static class Awaitables
     private const UnsafeAccessorKind Field = UnsafeAccessorKind.Field;
     private const string OnContext = "_continueOnCapturedContext";
 
-    public static Theirs.ConfiguredTaskAwaitable ConfigureAwait(this Task self, bool keepsContext) => Leaves(keepsContext)
-        ? ConfigureAwait(self, ConfigureAwaitOptions.None)
-        : CoyoteTasks.Task.ConfigureAwait(self, keepsContext);
+    public static Theirs.ConfiguredTaskAwaitable ConfigureAwait(this Task self, bool keepsContext) =>
+        Leaves(keepsContext)
+            ? ConfigureAwait(self, ConfigureAwaitOptions.None)
+            : CoyoteTasks.Task.ConfigureAwait(self, keepsContext);
 
     public static Theirs.ConfiguredTaskAwaitable<T> ConfigureAwait<T>(this Task<T> self, bool keepsContext) =>
         Leaves(keepsContext)
@@ -28,7 +29,8 @@ internal static class Awaitables
         return Leaves(keepsContext) ? With(awaitable, self.ConfigureAwait(false).GetAwaiter()) : awaitable;
     }
 
-    public static Theirs.ConfiguredValueTaskAwaitable<T> ConfigureAwait<T>(this ref ValueTask<T> self, bool keepsContext)
+    public static Theirs.ConfiguredValueTaskAwaitable<T> ConfigureAwait<T>(
+        this ref ValueTask<T> self, bool keepsContext)
     {
         var awaitable = CoyoteTasks.ValueTask<T>.ConfigureAwait(ref self, keepsContext);
         return Leaves(keepsContext) ? With(awaitable, self.ConfigureAwait(false).GetAwaiter()) : awaitable;

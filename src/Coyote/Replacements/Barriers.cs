@@ -28,7 +28,8 @@ internal static class Barriers
         if (!Control.Controls("System.Threading.Barrier.SignalAndWait")) return self.SignalAndWait(timeout, token);
         if (Control.SwitchesAtLocks) Operation.ScheduleNext();
         if (self.ParticipantsRemaining <= 1 || timeout < -1 || token.IsCancellationRequested
-            || Internals.Member(self, "_disposed") is true || ActionCallerOf(self) == Environment.CurrentManagedThreadId)
+            || Internals.Member(self, "_disposed") is true
+            || ActionCallerOf(self) == Environment.CurrentManagedThreadId)
             return self.SignalAndWait(timeout, token);
 
         var (phase, isWaiting) = (self.CurrentPhaseNumber, true);
@@ -44,7 +45,8 @@ internal static class Barriers
             token.ThrowIfCancellationRequested();
             return false;
         }
-        return Internals.Member(self, "_exception") is Exception error ? throw new BarrierPostPhaseException(error) : true;
+        if (Internals.Member(self, "_exception") is Exception error) throw new BarrierPostPhaseException(error);
+        return true;
 
         bool Leave()
         {

@@ -40,6 +40,7 @@ internal static class Cancellations
     public static void CancelAfter(this Source self, TimeSpan delay)
     {
         var timer = TimerField.GetValue(self);
+        if (timer is VirtualTimer old && old.Clock != Clock.Current) TimerField.SetValue(self, timer = null);
         if (timer is null && Clock.Use() is { } clock)
             TimerField.SetValue(self, new VirtualTimer(clock, () => NotifyCancellation(self, false)));
         else if (timer is null || timer.GetType().Assembly == typeof(Source).Assembly)

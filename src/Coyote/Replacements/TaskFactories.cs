@@ -15,15 +15,13 @@ internal sealed record Starting(CancellationToken? Token, TaskCreationOptions? O
     public static Starting WithAll(CancellationToken token, TaskCreationOptions options, TaskScheduler scheduler) =>
         new(token, options, scheduler ?? throw new ArgumentNullException(nameof(scheduler)));
 
-    public TTask Start<TTask>(TaskFactory from, Func<CancellationToken, TaskCreationOptions, TaskScheduler, TTask> start)
-        where TTask : Task
+    public TTask Start<TTask>(
+        TaskFactory from, Func<CancellationToken, TaskCreationOptions, TaskScheduler, TTask> start) where TTask : Task
     {
-        // Coyote's factory stands for Task.Factory, and may come from a run that is over.
         if (Run.Current is { IsFirstEdition: true }) from = new(TaskScheduler.Default);
-        else if (from.Scheduler?.GetType().Assembly == Internals.OperationType.Assembly) from = Task.Factory;
         var (token, options) = (Token ?? from.CancellationToken, Options ?? from.CreationOptions);
         var scheduler = Scheduler ?? from.Scheduler ?? TaskScheduler.Current;
-        if (scheduler == TaskScheduler.Default && CoyoteTask.Factory.Scheduler is { } pool)
+        if (CoyoteTask.Factory.Scheduler is { } pool && (scheduler == TaskScheduler.Default || scheduler == pool))
             return start(token, options | TaskCreationOptions.HideScheduler, pool);
         _ = Continuations.StandsForPool(scheduler, "Factory.StartNew");
         return Internals.Adopt(start(token, options, scheduler));

@@ -10,6 +10,10 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(Task))]
 internal static class Tasks
 {
+    /// <summary>Coyote's factory serves only one run, and has options that <c>FromAsync</c> refuses.</summary>
+    public static TaskFactory get_Factory() =>
+        Runs.Run.Current is { ForeignCalls: not null } ? Task.Factory : CoyoteTask.Factory;
+
     public static Task WhenAll(ReadOnlySpan<Task> tasks) => WhenAll(tasks.ToArray());
 
     public static Task WhenAll(Task[] tasks) => WhenAll(tasks.AsEnumerable());

@@ -65,7 +65,8 @@ internal static class Timers
 
     /// <summary>Makes .NET's internal <c>TimerQueueTimer</c>, for code that would use an <c>UnsafeAccessor</c>.
     /// </summary>
-    internal static object NewInner(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period, bool flows)
+    internal static object NewInner(
+        TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period, bool flows)
     {
         var isVirtual = Control.TimersOf(TimeProvider.System, $"{InnerTimer}..ctor") is Clock;
         var timer = (ITimer)Construct(callback, state, isVirtual ? Timeout.InfiniteTimeSpan : dueTime, period, flows);

@@ -2,6 +2,7 @@ using Microsoft.Coyote.Rewriting;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Reference.Coyote.Assemblies;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -35,6 +36,7 @@ internal static class AssemblyPass
             ThreadStatePass.Run(method.Body, replacements);
             new MethodPass(method.Body, replacements).Run();
             AccessorPass.Run(method.Body, replacements);
+            AnnounceListener(method, replacements);
         }
         skipped.Current = null;
         AllowAccessToReplacements(module);
@@ -64,6 +66,14 @@ internal static class AssemblyPass
         {
             ConstructorArguments = { new(module.TypeSystem.String, typeof(AssemblyPass).Assembly.GetName().Name) },
         });
+    }
+
+    private static void AnnounceListener(MethodDefinition method, ReplacementTable replacements)
+    {
+        if (!method.IsVirtual || method.DeclaringType.BaseType?.Name
+            is not ("TraceListener" or "EventListener" or "TextWriter" or "StringWriter")) return;
+        var expect = replacements.MethodOf(typeof(RealLocks), nameof(RealLocks.Expect));
+        method.Body.Instructions.Insert(0, Instruction.Create(OpCodes.Call, method.Module.ImportReference(expect)));
     }
 
     private static TypeDefinition Declare(ModuleDefinition module, string space, string name)

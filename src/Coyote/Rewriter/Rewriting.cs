@@ -111,11 +111,13 @@ internal sealed class Rewriting : IDisposable
     private void SwapAwaiters(ModuleDefinition module)
     {
         var theirs = _passes.Single(pass => pass.GetType().Name == "MemberTypeRewritingPass");
-        var swap = theirs.GetType().GetMethods(Any).Single(it => it.Name == "RewriteType" && it.GetParameters() is [_, _]);
+        var swap = theirs.GetType().GetMethods(Any)
+            .Single(it => it.Name == "RewriteType" && it.GetParameters() is [_, _]);
         Call(theirs, "VisitModule", module);
         var ours = new AwaiterPass(type => (TypeReference)swap.Invoke(theirs, [type, 0])!);
         foreach (var type in module.GetTypes())
-            if (type.CustomAttributes.All(it => it.AttributeType.Name != nameof(SkipRewritingAttribute))) ours.Run(type);
+            if (type.CustomAttributes.All(it => it.AttributeType.Name != nameof(SkipRewritingAttribute)))
+                ours.Run(type);
     }
 
     private static void Apply(object pass, object info, SkippedMethods skipped)

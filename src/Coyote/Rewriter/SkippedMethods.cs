@@ -28,7 +28,8 @@ internal sealed class SkippedMethods
     /// <summary>Hides the methods from passes that visit all. A run that calls a failed one is then refused.</summary>
     public void HideFrom(Action passes, ModuleDefinition module, ReplacementTable replacements)
     {
-        var hidden = module.GetTypes().SelectMany(type => type.Methods).Where(it => it.HasBody && Contains(it)).ToList();
+        var hidden = module.GetTypes().SelectMany(type => type.Methods)
+            .Where(it => it.HasBody && Contains(it)).ToList();
         foreach (var method in hidden) method.IsInternalCall = true;
         passes();
         foreach (var method in hidden) method.IsInternalCall = false;

@@ -12,6 +12,7 @@ namespace Reference.Coyote.Runs;
 /// </summary>
 internal sealed class ForeignCalls
 {
+    private const string Factory = "System.Threading.Tasks.TaskFactory";
     private const BindingFlags Instance = Any & ~BindingFlags.Static;
 
     private readonly Run _run;
@@ -34,7 +35,13 @@ internal sealed class ForeignCalls
     public static void Returned(Task? task, string name)
     {
         if (task is not { IsCompleted: false } || Run.Current is not { ForeignCalls: { } calls } run) return;
-        if (IsTaskUncontrolled(run.Runtime, task) && calls.TryControl(task, name, () => task.IsCompleted)) Adopt(task);
+        if (!IsTaskUncontrolled(run.Runtime, task)) return;
+
+        // These tasks don't show what they wait for, which is the caller's tasks, or the work that has just begun.
+        if (name.StartsWith($"{Factory}.ContinueWhen", StringComparison.Ordinal)
+            || (name == $"{Factory}.FromAsync" && calls.HasWork())) calls.ControlAllWork();
+        else if (!calls.TryControl(task, name, () => task.IsCompleted)) return;
+        Adopt(task);
     }
 
     /// <summary>Returns false if the call waits for something outside the run, such as a socket.</summary>

@@ -21,6 +21,10 @@ internal static class RealLocks
     [field: ThreadStatic]
     public static bool IsResolving { get; private set; }
 
+    /// <summary>Each override in a listener or writer calls this, because .NET often calls those under a lock.
+    /// </summary>
+    public static void Expect() => Run.Current?.ExpectsRealLocks = !Run.Current.IsFirstEdition;
+
     /// <param name="countsCancel">Sampled runs of the first edition don't switch in a token's callbacks.</param>
     public static bool MayBeHeldBy(StackTrace stack, bool countsCancel = true)
     {

@@ -61,6 +61,9 @@ internal sealed class Run
     /// <summary>Whether only one operation could take the last step.</summary>
     public bool IsAlone { get; private set; }
 
+    /// <summary>Whether each switch looks for <see cref="RealLocks"/>, and not only one at an access.</summary>
+    public bool ExpectsRealLocks { get; set; }
+
     public Story Story { get; }
 
     /// <summary>Null unless the run belongs to an exhaustive search.</summary>
@@ -126,7 +129,7 @@ internal sealed class Run
             ?? Strategy?.Choose(enabled, current, Site, _intent, Clock?.Pace.NeedsFairness == true);
 
         // A stack trace costs more than all else in a step, so only a switch takes one.
-        if (_isAtAccess && Execution is null && next != current
+        if ((_isAtAccess || (ExpectsRealLocks && enabled.Contains(current))) && Execution is null && next != current
             && RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)) next = current;
         (IsAlone, _isAtAccess, _intent) = (enabled.Count == 1, false, null);
         return next;

@@ -53,7 +53,8 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
 
     public Action? Expiring { get; init; }
 
-    public bool IsDisposed => _isDisposed || Handle?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan) == false;
+    public bool IsDisposed =>
+        _isDisposed || Handle?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan) == false;
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {

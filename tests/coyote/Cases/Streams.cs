@@ -47,6 +47,23 @@ public class Streams
     });
 
     [Fact]
+    public Task FromAsync_and_ContinueWhenAny_wait_for_BeginRead() => Passes(async () =>
+    {
+        var stream = new MemoryStream([1]);
+        var read = Task.Factory.FromAsync(stream.BeginRead, stream.EndRead, new byte[2], 0, 2, null);
+        Assert.Equal(1, await Task.Factory.ContinueWhenAny([read], done => done.Result));
+    });
+
+    [Fact]
+    public Task A_writer_may_synchronize_while_a_real_lock_is_held() => Passes(async () =>
+    {
+        var counter = new CountingWriter();
+        var writer = TextWriter.Synchronized(counter);
+        await Twice(() => writer.Write('a'));
+        Assert.Equal(2, counter.Count);
+    });
+
+    [Fact]
     public void A_read_that_races_with_a_write_is_found() => FailsInBothSearches("Assert.True", async () =>
     {
         var (stream, isReady) = (new GatedStream(), false);
@@ -83,6 +100,13 @@ public class Streams
     {
         foreach (var part in parts) await pipe.Writer.WriteAsync(System.Text.Encoding.ASCII.GetBytes(part));
         await pipe.Writer.CompleteAsync();
+    }
+
+    private sealed class CountingWriter : StringWriter
+    {
+        public int Count;
+
+        public override void Write(char value) => Interlocked.Increment(ref Count);
     }
 
     private sealed class GatedStream : MemoryStream

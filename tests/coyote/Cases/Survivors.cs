@@ -81,6 +81,18 @@ public class Survivors
     }
 
     [Fact]
+    public void CancelAfter_works_on_a_source_whose_timer_an_earlier_run_has_set()
+    {
+        var source = new CancellationTokenSource();
+        CoyoteTest.Run(() => source.CancelAfter(60_000), runs: 1);
+        CoyoteTest.Run(() =>
+        {
+            source.CancelAfter(1);
+            Assert.True(source.Token.WaitHandle.WaitOne());
+        }, runs: 1);
+    }
+
+    [Fact]
     public void A_Lazy_whose_factory_is_cut_off_by_the_end_of_a_run_starts_over()
     {
         var (started, allowed) = (new ManualResetEventSlim(), new ManualResetEventSlim());

@@ -27,6 +27,18 @@ public class Requests
     public void A_race_between_two_requests_is_found() =>
         Explains(() => OrderTwice("/racy"), "Assert.Single", "_left -= count");
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Runs_may_share_a_WebApplicationFactory(bool startsOutside)
+    {
+        await using var shop = new WebApplicationFactory<Stock>();
+        if (startsOutside) shop.StartServer();
+        await Passes(async () =>
+        {
+            using var response = await shop.CreateClient().PostAsJsonAsync("/locked", new Order(0));
+            Assert.Equal("true", await response.Content.ReadAsStringAsync());
+        });
+    }
+
     private static async Task OrderTwice(string path)
     {
         await using var shop = new WebApplicationFactory<Stock>();

@@ -82,6 +82,16 @@ public sealed class PackageTests : IDisposable
         Assert.Matches("COYOTE1: .*AsParallel", await Dotnet(marked, "test --no-build --filter torn_down"));
     }
 
+    [Fact, Trait("Tier", "Nightly")]
+    public async Task A_web_API_is_tested_without_a_list_of_assemblies()
+    {
+        await Pack();
+        CopyCases();
+
+        var verdicts = await Dotnet(Path.Combine(_folder, "Web"), "test");
+        Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +5, Skipped: +0"), verdicts);
+    }
+
     private async Task Pack()
     {
         var feed = Path.Combine(_folder, "feed");
