@@ -38,6 +38,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     /// <summary>By whether the runs look for races.</summary>
     private readonly Dictionary<bool, RunLength> _lengths = new() { [false] = default, [true] = default };
 
+    /// <summary>The sites with conflicts, and how many runs have aimed at each.</summary>
+    private readonly OrderedDictionary<int, int> _racingSites = [];
+
     private readonly string _test = Callers.Test();
     private Run? _last;
     private bool _isTimed;
@@ -160,6 +163,12 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
         if (_last is { Plan: var last, Strategy.Length: var length })
             _lengths[last.LooksForRaces] = _lengths[last.LooksForRaces].After(length, last.HasPriorities);
+        foreach (var found in _last?.Strategy?.Conflicts.Sites ?? []) _racingSites.TryAdd(found, 0);
+        if (plan.Strategy == Strategy.Race && _racingSites.Count > 0)
+        {
+            plan = plan with { Site = _racingSites.MinBy(site => site.Value).Key };
+            _racingSites[plan.Site]++;
+        }
         return plan with
         {
             IsSlow = plan.MayBeSlow && !_isTimed,

@@ -57,9 +57,11 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     }
 
     /// <summary>Rewritten code calls this before it reads or writes memory that other tasks may see.</summary>
-    public static void Before(int site, string? intent = null)
+    public static void Before(int site, string? intent = null) => Switch(new(site, Owner: intent), intent);
+
+    public static void Switch(SharedAccess access, string? intent)
     {
-        if (Current is { } run && run.Chooses(site, run.SamplesMemory)) Run.Current!.StepBefore(intent);
+        if (Current is { } run && run.Chooses(access.Site, run.SamplesMemory)) Run.Current!.StepBefore(access, intent);
     }
 
     /// <summary>A static constructor holds a lock of the runtime, so nothing may interrupt it.</summary>

@@ -15,6 +15,9 @@ internal interface IAnnouncesAccesses;
 /// and a random run may switch tasks.</summary>
 internal static class Hooks
 {
+    private const Reach Changes = Reach.WritesTarget | Reach.Library | Reach.Anything;
+
+    private static readonly object Statics = new();
     private static readonly ConcurrentDictionary<Type, bool> Rewritten = new();
 
     private static ExploredThread? Thread => ExploredThread.Current;
@@ -55,7 +58,7 @@ internal static class Hooks
             thread.Access(location, isInLibrary, writes, site, intent);
             if (!writes) thread.Reads(owner, location, intent);
         }
-        Switch(site, intent);
+        Switch(new(site, owner ?? Statics, part, writes), intent);
         Values.Access(owner, part, writes, intent);
     }
 
@@ -63,14 +66,14 @@ internal static class Hooks
     public static void Refer(object? owner, int part, bool isInLibrary, int site, string? intent)
     {
         if (Thread is { } thread) thread.Refer(LocationOf(thread, owner, part), isInLibrary);
-        Switch(site, intent);
+        Switch(new(site, owner ?? Statics, part), intent);
         Values.Refer(owner, part, site, intent);
     }
 
     public static void AccessReference(bool writes, int site, string? intent)
     {
         Thread?.AccessReference(writes, site, intent);
-        Switch(site, intent);
+        Switch(new(site, Owner: writes ? intent : null), intent);
         Values.AccessReference(writes, site, intent);
     }
 
@@ -91,10 +94,10 @@ internal static class Hooks
         else if (reach.HasFlag(Reach.NeedsSwitch) && Accesses.Current is { SwitchesAtCalls: true }
             && !IsRewritten(target, reach))
         {
-            Accesses.Before(site);
+            Accesses.Switch(new(site, target, Writes: (reach & Changes) != 0), null);
         }
         if (target is not (null or Delegate or Type or Task) && Notes.Story is not null && !IsRewritten(target, reach))
-            Values.Call(target, writes: (reach & (Reach.WritesTarget | Reach.Library | Reach.Anything)) != 0, site);
+            Values.Call(target, writes: (reach & Changes) != 0, site);
     }
 
     /// <summary>A delegate that isn't rewritten, as in <c>Task.Run(source.Cancel)</c>, reports no accesses. So from
@@ -113,9 +116,9 @@ internal static class Hooks
 
     /// <summary>Negative sites are scheduling points only if the run switches at calls, so older replay ids still
     /// work.</summary>
-    private static void Switch(int site, string? intent)
+    private static void Switch(SharedAccess access, string? intent)
     {
-        if (site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Before(site, intent);
+        if (access.Site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Switch(access, intent);
     }
 
     /// <summary>Widens a call's effects by its runtime target, because an interface may hide any object. Only known BCL

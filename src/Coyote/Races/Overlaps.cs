@@ -28,7 +28,8 @@ internal sealed class Overlaps
     public static void Before(object? target, string call, bool writes, int site)
     {
         if (Accesses.Current is not { } run || (site < 0 && !run.SwitchesAtCalls)) return;
-        if (!run.Checks.Collections || UnsafeCollections.Behind(target) is not { } collection) Accesses.Before(site);
+        if (!run.Checks.Collections || UnsafeCollections.Behind(target) is not { } collection)
+            Accesses.Switch(new(site, target, Writes: writes), null);
         else Enter(run, collection, call, writes && !ReplacesOneItem(collection, call), site);
     }
 
@@ -75,7 +76,7 @@ internal sealed class Overlaps
         }
         try
         {
-            Run.Current!.StepBefore($"finishes {call}");
+            Run.Current!.StepBefore(new(site, collection, Writes: writes), $"finishes {call}");
         }
         finally
         {

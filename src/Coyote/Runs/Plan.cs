@@ -18,8 +18,9 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>The runs with priorities follow a fair one, from which they learn how long a run is.</summary>
     private static readonly (string Strategy, uint FirstSeed)[] Mix =
     [
-        (Uniform, LastCoarseSeed + 1), (Uniform, 1), (Pct, LastCoarseSeed + 1), (Pos, LastCoarseSeed + 1),
-        (Probabilistic, LastCoarseSeed + 1), (Pct, 1), (Pos, 1), (Probabilistic, 1),
+        (Uniform, LastCoarseSeed + 1), (Uniform, 1), (Pct, LastCoarseSeed + 1), (Race, LastCoarseSeed + 1),
+        (Probabilistic, LastCoarseSeed + 1), (Pos, 1), (Pct, 1), (Probabilistic, 1), (Race, 2 * LastCoarseSeed + 1),
+        (Pos, LastCoarseSeed + 1),
     ];
 
     /// <summary>A name without <c>:v2</c> keeps the switches between tasks of the release that has printed it.
@@ -43,6 +44,9 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>What a strategy with priorities expects, by the runs before this one.</summary>
     public RunLength Length { get; init; }
 
+    /// <summary>The instruction at which the strategy <c>race</c> stops a task.</summary>
+    public int Site { get; init; }
+
     /// <summary>The seed that decides where long loops switch, unless the strategy draws it.</summary>
     public int? Dice { get; init; }
 
@@ -54,7 +58,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     public bool IsExhaustive => Strategy == All;
 
-    public bool HasPriorities => Strategy is Pct or Pos;
+    public bool HasPriorities => Strategy is Pct or Pos or Race;
 
     public bool LooksForRaces => Seed > LastCoarseSeed;
 
@@ -101,6 +105,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
             Length = parts["length"].Captures.Select(it => int.Parse(it.Value)).ToArray() is [var a, var b, var c]
                 ? new(a, b, c)
                 : default,
+            Site = parts["site"].Success ? Convert.ToInt32(parts["site"].Value, 16) : 0,
             Dice = parts["dice"].Success ? dice : null,
             Detours = parts["short"].Success || isExhaustive ? [.. detours] : null,
         };
@@ -108,7 +113,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     public override string ToString() => (IsExhaustive ? All + (IsSlow ? ":slow" : "")
         : $"{Strategy}:{Seed}" + (SwitchesAtCalls && LooksForRaces ? ":calls" : "")
-            + (HasPriorities && Detours is null ? $":of{Length}" : "")
+            + (HasPriorities && Detours is null ? $":of{Length}" + (Site == 0 ? "" : $":at{Site:x}") : "")
             + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
             + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
             + (Detours is null ? "" : $":short{Dice}"))
@@ -119,9 +124,10 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         (Strategy == Probabilistic ? configuration.WithProbabilisticStrategy() : configuration.WithRandomStrategy())
         .WithRandomGeneratorSeed(Seed).WithTestingIterations(runs).WithTestIterationsRunToCompletion(false);
 
-    [GeneratedRegex("^((?<strategy>random|probabilistic|(pct|pos)(?=.*:v2)):(?<seed>[0-9]+)(?<calls>:calls)?"
-        + @"(:of(?<length>[0-9]{1,9})(\.(?<length>[0-9]{1,9})){2})?(:(?<time>clock|slow))?"
-        + "(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?|(?<strategy>all)(:(?<time>slow))?)"
+    [GeneratedRegex("^((?<strategy>random|probabilistic|(pct|pos|race)(?=.*:v2)):(?<seed>[0-9]+)(?<calls>:calls)?"
+        + @"(:of(?<length>[0-9]{1,9})(\.(?<length>[0-9]{1,9})){2})?(:at(?<site>[0-9a-f]{1,8}))?"
+        + "(:(?<time>clock|slow))?(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?"
+        + "|(?<strategy>all)(:(?<time>slow))?)"
         + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*(?<v2>:v2)?$")]
     private static partial Regex Name();
 }

@@ -19,8 +19,7 @@ internal sealed class Run
 
     private readonly Plan _plan;
     private int? _dice;
-    private bool _isAtAccess;
-    private string? _intent;
+    private SharedAccess? _access;
 
     public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan? longestStall, Story story,
         Func<Run, Execution>? explore = null)
@@ -110,12 +109,12 @@ internal sealed class Run
     }
 
     /// <summary>Takes a step before an access, unless the caller turns out to be under a real lock.</summary>
-    public void StepBefore(string? intent)
+    public void StepBefore(SharedAccess access, string? intent)
     {
         Notes.Intends(intent);
-        (_isAtAccess, _intent) = (!IsFirstEdition, intent);
+        _access = IsFirstEdition ? null : access;
         Operation.ScheduleNext();
-        (_isAtAccess, _intent) = (false, null);
+        _access = null;
         Notes.Intends(null);
     }
 
@@ -126,12 +125,12 @@ internal sealed class Run
         ForeignCalls?.PassOnOtherWork();
         Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
         var next = Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current)
-            ?? Strategy?.Choose(enabled, current, Site, _intent, Clock?.Pace.NeedsFairness == true);
+            ?? Strategy?.Choose(enabled, current, Site, _access, Clock?.Pace.NeedsFairness == true);
 
         // A stack trace costs more than all else in a step, so only a switch takes one.
-        if ((_isAtAccess || (ExpectsRealLocks && enabled.Contains(current))) && Execution is null && next != current
-            && RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)) next = current;
-        (IsAlone, _isAtAccess, _intent) = (enabled.Count == 1, false, null);
+        if ((_access is not null || (ExpectsRealLocks && enabled.Contains(current))) && Execution is null
+            && next != current && RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)) next = current;
+        (IsAlone, _access) = (enabled.Count == 1, null);
         return next;
     }
 

@@ -10,11 +10,13 @@ namespace Reference.Coyote.Runs;
 /// al., ASPLOS 2010). So one task can wait for hundreds of another's steps.</item>
 /// <item><c>pos</c> gives each step a priority of its own, which is drawn again when another task touches the same
 /// field (Yuan et al., CAV 2018).</item>
+/// <item><c>race</c> stops one task at or just after an instruction at which earlier runs had <see cref="Conflicts"/>,
+/// as RaceFuzzer does (Sen, PLDI 2008). Few of a library's thousands of steps are such ones.</item>
 /// </list>
 /// </remarks>
 internal sealed class Strategy
 {
-    public const string Uniform = "random", Probabilistic = "probabilistic", Pct = "pct", Pos = "pos";
+    public const string Uniform = "random", Probabilistic = "probabilistic", Pct = "pct", Pos = "pos", Race = "race";
 
     /// <summary>Priorities would let a task spin for ever, so they end some steps after a fair run would have.
     /// </summary>
@@ -28,13 +30,25 @@ internal sealed class Strategy
     private readonly bool _preemptsAtNewSites;
     private readonly int[] _preemptions = [];
     private readonly Dictionary<ulong, double> _priorities = [];
-    private readonly Dictionary<ulong, string?> _intents = [];
+    private readonly Dictionary<ulong, SharedAccess> _pending = [];
     private readonly Dictionary<int, int> _visits = [];
+    private readonly int _site;
+    private readonly bool _mixesOthers;
+    private int _visitsLeft, _stepsLeft, _stoppedFor;
+    private object? _stopped;
     private ulong _state;
 
     public Strategy(Plan plan)
     {
-        (_name, _expected, _state) = (plan.Strategy, plan.Length, (ulong)plan.Strategy[1] << 32 | plan.Seed);
+        (_name, _expected, _state) = (plan.Strategy, plan.Length, (ulong)plan.Strategy[2] << 32 | plan.Seed);
+        if (_name == Race)
+        {
+            // The simplest run is the likeliest: at the first visit, one task after the other runs as far as it can.
+            (_site, _mixesOthers) = (plan.Site, Below(3) == 0);
+            _visitsLeft = 1 + Below(_mixesOthers ? 6 : 1 + Below(2));
+            _stepsLeft = Math.Max(0, Below(4) - 1);
+            _stoppedFor = _mixesOthers ? Below(_expected.Choices / 2) : int.MaxValue;
+        }
         if (_name != Pct) return;
 
         // Loops take most steps, so half of the runs preempt only in code that has hardly run yet.
@@ -48,25 +62,39 @@ internal sealed class Strategy
 
     public RunLength Length { get; private set; }
 
+    public Conflicts Conflicts { get; } = new();
+
     /// <param name="site">The last instruction that the run has announced.</param>
-    /// <param name="intent">The access that the current operation is about to make, as in "reads x".</param>
-    public object Choose(List<object> enabled, object current, int site, string? intent, bool mustBeFair)
+    /// <param name="access">What the current operation is about to do.</param>
+    public object Choose(List<object> enabled, object current, int site, SharedAccess? access, bool mustBeFair)
     {
         Length = Length with { Steps = Length.Steps + 1 };
-        if (_name == Pct && HasEnded(current)) HandOnPriority(enabled, current);
+        if (access is { } known) Conflicts.Add(IdOf(current), known, isAlone: enabled.Count == 1);
+        if (_name is Pct or Race && HasEnded(current)) HandOnPriority(enabled, current);
         if (enabled is [var only]) return only;
 
         var isNew = (_visits[site] = _visits.GetValueOrDefault(site) + 1) <= FirstVisits;
         var position = !_preemptsAtNewSites ? Length.Choices : isNew ? Length.AtNewSites : -1;
         Length = new(Length.Steps, Length.Choices + 1, Length.AtNewSites + (isNew ? 1 : 0));
-        if (_name is Pct or Pos && !mustBeFair && Length.Steps <= 2 * _expected.Steps + SpareSteps)
-        {
-            if (_name == Pos) Redraw(enabled, current, intent);
-            else if (_preemptions.Contains(position)) Preempt(enabled, current);
-            return enabled.MaxBy(PriorityOf)!;
-        }
-        var stays = _name != Uniform && enabled.Contains(current) && Below(StepsPerSwitch) > 0;
-        return stays ? current : enabled[Below(enabled.Count)];
+        if (_name is Uniform or Probabilistic || mustBeFair || Length.Steps > 2 * _expected.Steps + SpareSteps)
+            return Any(enabled, current);
+
+        if (_name == Pos) Redraw(enabled, current, access ?? default);
+        else if (_name == Race) enabled = WithoutStopped(enabled, current, access?.Site);
+        else if (_preemptions.Contains(position)) Preempt(enabled, current);
+        return _mixesOthers ? Any(enabled, current) : enabled.MaxBy(PriorityOf)!;
+    }
+
+    private object Any(List<object> enabled, object current) =>
+        _name != Uniform && enabled.Contains(current) && Below(StepsPerSwitch) > 0
+            ? current
+            : enabled[Below(enabled.Count)];
+
+    private List<object> WithoutStopped(List<object> enabled, object current, int? site)
+    {
+        if (site == _site && --_visitsLeft == 0) _stopped = current;
+        if (current == _stopped && _stepsLeft-- > 0) return enabled.Contains(current) ? [current] : enabled;
+        return _stopped is null || _stoppedFor-- <= 0 ? enabled : enabled.FindAll(it => it != _stopped);
     }
 
     /// <summary>A task goes on after an <c>await</c> in the last operation that it has started.</summary>
@@ -82,20 +110,14 @@ internal sealed class Strategy
         _priorities[IdOf(current)] = -Length.Choices;
     }
 
-    private void Redraw(List<object> enabled, object current, string? intent)
+    private void Redraw(List<object> enabled, object current, SharedAccess next)
     {
-        var done = _intents.GetValueOrDefault(IdOf(current));
+        var done = _pending.GetValueOrDefault(IdOf(current));
         foreach (var other in enabled)
-            if (Race(done, _intents.GetValueOrDefault(IdOf(other)))) _priorities.Remove(IdOf(other));
+            if (done.ConflictsWith(_pending.GetValueOrDefault(IdOf(other)))) _priorities.Remove(IdOf(other));
         _priorities.Remove(IdOf(current));
-        _intents[IdOf(current)] = intent;
+        _pending[IdOf(current)] = next;
     }
-
-    private static bool Race(string? one, string? other) => one is not null && other is not null
-        && (one[0] == 'w' || other[0] == 'w') && FieldOf(one).SequenceEqual(FieldOf(other));
-
-    private static ReadOnlySpan<char> FieldOf(string intent) =>
-        intent.LastIndexOf(' ') is >= 0 and var space ? intent.AsSpan(space) : [];
 
     private double PriorityOf(object operation) =>
         _priorities.TryGetValue(IdOf(operation), out var priority) ? priority : _priorities[IdOf(operation)] = Draw();

@@ -1,0 +1,46 @@
+using System.Runtime.CompilerServices;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>An access by one instruction, as far as a sampled run knows what it touches.</summary>
+/// <param name="Owner">An object, or the name of a struct's field. Null if it is unknown.</param>
+internal readonly record struct SharedAccess(int Site, object? Owner = null, int Part = 0, bool Writes = true)
+{
+    public bool ConflictsWith(SharedAccess other) =>
+        Owner is not null && Owner == other.Owner && Part == other.Part && (Writes || other.Writes);
+}
+
+/// <summary>Finds the instructions at which two operations of a run touch the same thing, and one of them writes.
+/// </summary>
+internal sealed class Conflicts
+{
+    private const int MostPerLocation = 16;
+
+    private readonly Dictionary<Key, List<(ulong Operation, SharedAccess Access)>> _earlier = [];
+
+    /// <summary>In the order in which they were found, and with repetitions.</summary>
+    public List<int> Sites { get; } = [];
+
+    /// <param name="isAlone">No other operation can run, so no later access could have come before this one.</param>
+    public void Add(ulong operation, SharedAccess access, bool isAlone)
+    {
+        if (access.Owner is null) return;
+        var key = new Key(access.Owner, access.Part);
+        if (!_earlier.TryGetValue(key, out var all))
+        {
+            if (isAlone) return;
+            _earlier[key] = all = [];
+        }
+        foreach (var (other, earlier) in all)
+            if (other != operation && earlier.ConflictsWith(access)) Sites.AddRange(earlier.Site, access.Site);
+        if (!isAlone && all.Count < MostPerLocation) all.Add((operation, access));
+    }
+
+    /// <summary>Compares owners by identity, because their own <c>Equals</c> is a part of the test.</summary>
+    private readonly record struct Key(object Owner, int Part)
+    {
+        public bool Equals(Key other) => Owner == other.Owner && Part == other.Part;
+
+        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Owner) + Part;
+    }
+}
