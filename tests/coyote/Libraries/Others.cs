@@ -9,17 +9,24 @@ namespace Libraries;
 public class Others
 {
     [Fact]
-    public void Polly_retries_with_jitter_take_the_same_virtual_time_in_each_run()
+    public void The_jitter_of_Polly_retries_follows_from_the_seed()
     {
-        HashSet<DateTime> ends = [];
-        CoyoteTest.Run(async () =>
+        var times = Sample();
+        Assert.Equal(times, Sample());
+        Assert.NotEqual(times.Min(), times.Max());
+
+        static List<DateTime> Sample()
         {
-            var retry = new ResiliencePipelineBuilder().AddRetry(new() { UseJitter = true }).Build();
-            var calls = 0;
-            await retry.ExecuteAsync(_ => ++calls < 3 ? throw new IOException() : default(ValueTask));
-            ends.Add(DateTime.UtcNow);
-        }, runs: 30, configure: coyote => coyote.WithLongestStall(TimeSpan.Zero));
-        Assert.Single(ends);
+            List<DateTime> ends = [];
+            CoyoteTest.Run(async () =>
+            {
+                var retry = new ResiliencePipelineBuilder().AddRetry(new() { UseJitter = true }).Build();
+                var calls = 0;
+                await retry.ExecuteAsync(_ => ++calls < 3 ? throw new IOException() : default(ValueTask));
+                ends.Add(DateTime.UtcNow);
+            }, runs: 8, configure: coyote => coyote.WithLongestStall(TimeSpan.Zero));
+            return ends;
+        }
     }
 
     [Fact]
