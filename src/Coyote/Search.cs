@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Logging;
@@ -16,6 +17,8 @@ internal sealed record Failure(Plan Plan, string Bug, Run? Run)
     public string Kind => Bug.StartsWith("Deadlock", StringComparison.Ordinal) ? "Deadlock"
         : Regex.Replace(Bug.Split('\n')[0], @"\d+", "") + Regex.Match(Bug, @":line \d+").Value;
 
+    public bool HasHung => Bug.StartsWith("Potential deadlock", StringComparison.Ordinal);
+
     public bool IsUncontrolled => Regex.IsMatch(Bug, "^Potential deadlock|is not intercepted and controlled");
 }
 
@@ -28,10 +31,17 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
 
     private const uint WarmingRuns = 100;
 
-    private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesWhileSearching = 2000;
+    private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesOfFirstRun = 2000;
 
     private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
 
+    /// <summary>By whether the runs look for races.</summary>
+    private readonly Dictionary<bool, RunLength> _lengths = new() { [false] = default, [true] = default };
+
+    /// <summary>The sites with conflicts, and how many runs have aimed at each.</summary>
+    private readonly OrderedDictionary<int, int> _racingSites = [];
+
+    private readonly string _test = Callers.Test();
     private Run? _last;
     private bool _isTimed;
 
@@ -40,9 +50,24 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         if (!RealLocks.IsResolving) Notes.Throws(thrown.Exception);
     };
 
-    public Failure? Sample(uint runs) => Plan.SeriesOf(runs)
-        .Select(series => Try(series.First, series.Runs, isSample: true))
-        .FirstOrDefault(failure => failure is not null);
+    /// <summary>How many runs have ended.</summary>
+    public int Runs { get; private set; }
+
+    /// <param name="budget">No run but the first begins after this time.</param>
+    public Failure? Sample(uint runs, TimeSpan? budget = null)
+    {
+        var clock = Stopwatch.StartNew();
+        foreach (var (first, length) in Plan.SeriesOf(runs))
+        {
+            if (Try(first, length, isSample: true, isLate: IsLate) is { } failure) return failure;
+            if (IsLate()) break;
+        }
+        return null;
+
+        bool IsLate() => clock.Elapsed >= budget;
+    }
+
+    public bool Passes(Plan plan) => Try(plan) is null;
 
     /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
     public Failure Shrink(Failure failure)
@@ -78,9 +103,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     public Failure? Explore(Plan plan, Func<IDecider> decider, Func<Execution, bool> goesOn) =>
         Try(plan, uint.MaxValue, decider: decider, goesOn: goesOn);
 
-    /// <summary>Repeats a run that was too long to be recorded during the search.</summary>
+    /// <summary>Repeats a failed run to record its lines, which would slow the search down.</summary>
     public Failure WithReport(Failure failure) =>
-        failure is { Run.Report: null, IsUncontrolled: false } && Replay(failure.Plan) is { } again
+        failure is { Run.Report: null, HasHung: false } && Replay(failure.Plan) is { } again
             && again.Kind == failure.Kind ? again : failure;
 
     private Failure? Repeat(Plan plan) =>
@@ -98,7 +123,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     }
 
     private Failure? Try(Plan first, uint runs = 1, bool isSample = false, uint? mostSteps = null,
-        long mostLines = LinesWhileSearching, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null)
+        long mostLines = 0, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null,
+        Func<bool>? isLate = null)
     {
         var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
         configure?.Invoke(configuration);
@@ -107,8 +133,12 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         if (decider is not null) WithoutCoyotesSwitches(configuration);
 
         var (plan, stall) = (first, ClockSettings.LongestStallOf(configuration));
-        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall, new(mostLines),
-            decider is null ? null : run => new(run, decider(), switches.Memory)));
+        using var workers = Workers.RentFor(configuration);
+
+        // Only the first run initializes static fields, so its failure may be one that can't be replayed.
+        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall,
+            new(Runs == 0 ? Math.Max(mostLines, LinesOfFirstRun) : mostLines),
+            decider is null ? null : run => new(run, decider(), switches.Memory)) { Test = _test });
         using var engine = create(first.ApplyTo(configuration, runs));
         Steering.Install(engine, drawsValues: decider is not null);
         if (configuration.VerbosityLevel <= VerbosityLevel.Error
@@ -118,6 +148,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
             (isSample ? Informed(first with { Seed = first.Seed + index }) : first, null));
         engine.RegisterEndIterationCallBack(_ =>
         {
+            Runs++;
+            if (_last is { HasFailed: false } && isLate?.Invoke() == true) engine.Stop();
+            _last?.End();
             if (_last?.Execution is { HasPassed: true } run && goesOn?.Invoke(run) == false) engine.Stop();
         });
         engine.Run();
@@ -128,7 +161,20 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     private Plan Informed(Plan plan)
     {
         _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
-        return plan with { IsSlow = plan.MayBeSlow && !_isTimed, Spins = _last?.Clock?.Pace.Spins ?? [] };
+        if (_last is { Plan: var last, Strategy.Length: var length })
+            _lengths[last.LooksForRaces] = _lengths[last.LooksForRaces].After(length, last.HasPriorities);
+        foreach (var found in _last?.Strategy?.Conflicts.Sites ?? []) _racingSites.TryAdd(found, 0);
+        if (plan.Strategy == Strategy.Race && _racingSites.Count > 0)
+        {
+            plan = plan with { Site = _racingSites.MinBy(site => site.Value).Key };
+            _racingSites[plan.Site]++;
+        }
+        return plan with
+        {
+            IsSlow = plan.MayBeSlow && !_isTimed,
+            Spins = _last?.Clock?.Pace.Spins ?? [],
+            Length = _lengths[plan.LooksForRaces],
+        };
     }
 
     /// <summary>An exhaustive search has its own switches before these calls.</summary>

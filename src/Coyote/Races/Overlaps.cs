@@ -4,7 +4,6 @@ using System.Diagnostics;
 using System.Linq.Expressions;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
-using Microsoft.Coyote.Runtime;
 using Microsoft.Coyote.Specifications;
 using Reference.Coyote.Runs;
 
@@ -29,7 +28,8 @@ internal sealed class Overlaps
     public static void Before(object? target, string call, bool writes, int site)
     {
         if (Accesses.Current is not { } run || (site < 0 && !run.SwitchesAtCalls)) return;
-        if (!run.Checks.Collections || UnsafeCollections.Behind(target) is not { } collection) Accesses.Before(site);
+        if (!run.Checks.Collections || UnsafeCollections.Behind(target) is not { } collection)
+            Accesses.Switch(new(site, target, Writes: writes), null);
         else Enter(run, collection, call, writes && !ReplacesOneItem(collection, call), site);
     }
 
@@ -63,9 +63,9 @@ internal sealed class Overlaps
                 && !Internals.IsInsideCoyote) Fail(other, new(collection, call, writes, new()));
         }
         var explored = ExploredThread.Current;
-        var stack = explored is null ? run.Chooses(site, isWanted: true) : null;
-        if (explored is null && stack is null) return;
+        if (explored is null && !run.Chooses(site, isWanted: true)) return;
 
+        var stack = explored is null && !Run.Current!.Story.HasEnded ? new StackTrace() : null;
         var visit = new Visit(collection, call, writes, stack);
         ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.Add(visit));
         if (explored is not null)
@@ -76,9 +76,7 @@ internal sealed class Overlaps
         }
         try
         {
-            Notes.Intends($"finishes {call}");
-            Operation.ScheduleNext();
-            Notes.Intends(null);
+            Run.Current!.StepBefore(new(site, collection, Writes: writes), $"finishes {call}");
         }
         finally
         {

@@ -20,12 +20,29 @@ internal sealed class Activity(int number, string kind, Activity? caller)
 
     public string Kind => kind;
 
+    /// <summary>Without one, a report numbers the activity.</summary>
+    public string? Name { get; set; } = kind == Test ? "the test" : null;
+
     /// <summary>The activity under whose name this one appears.</summary>
     public Activity Owner => _caller?.Owner ?? this;
 
     public required object Operation { get; set; }
 
     public Place Place { get; set; }
+
+    /// <summary>The id of the operation whose body this is, or null for the call of an async method.</summary>
+    public ulong? BodyOf { get; init; }
+
+    /// <summary>Its last row, which the story may not list.</summary>
+    public Row? Row { get; set; }
+
+    public Usage? LastUsage { get; set; }
+
+    /// <summary>The last variable whose address it has taken in this line.</summary>
+    public (Usage Usage, int Site)? Referred { get; set; }
+
+    /// <summary>Its last call of an object that isn't rewritten.</summary>
+    public (Usage Usage, int Site)? Called { get; set; }
 
     public string? Intent { get; set; }
 
@@ -43,11 +60,16 @@ internal sealed class Activity(int number, string kind, Activity? caller)
     /// <summary>Whether other code has run in the middle of this one's line.</summary>
     public bool IsOvertaken { get; set; }
 
+    public bool BeganAfter(Moment moment) => BodyOf is { } id ? id >= moment.Operations : number >= moment.Activities;
+
     public void LeaveCallee()
     {
         Callee?._caller = null;
         Callee = null;
     }
+
+    /// <summary>The callee stays a part of this activity, which does nothing beside it.</summary>
+    public void JoinCallee() => Callee = null;
 
     public void Suspend()
     {

@@ -5,13 +5,14 @@ namespace Reference.Coyote.Reports;
 /// <summary>Puts a failed run into words: what went wrong, who waits for what, and the order of the lines.</summary>
 internal sealed class Report(Story story)
 {
-    private const int MostPerTurn = 12, MostRows = 60, LongestSource = 80;
+    private const int MostRows = 60, LongestSource = 80;
     private const string Gap = "...";
 
     private static readonly (string Pattern, string Replacement)[] Tidyings =
     [
         // The frames of Coyote and of the test framework.
         (@"\n(--- End of stack trace| +at ((Microsoft|Reference)\.Coyote|Xunit\.|System\.Threading\S*Exec)).*", ""),
+        (@"\n +at (InvokeStub_|System\.Reflection\.|System\.RuntimeMethodHandle|NUnit\.).*", ""),
 
         // An async method appears a second time, without a line.
         (@"(\n +at [^\r\n(]+\([^)]*\))(.*)(\1\r?(?=\n|$))+", "$1$2"),
@@ -32,7 +33,7 @@ internal sealed class Report(Story story)
         if (story.Rows.Count == 0) return Tidy(bug);
 
         // The interleaving comes first here, so that tasks are numbered as they appear in it.
-        var interleaving = Table(Interleaving());
+        var interleaving = Table(Interleaving(new(story, bug)));
         var verdict = bug.StartsWith("Deadlock detected", StringComparison.Ordinal)
             ? $"Deadlock detected. Every task waits, and no timer is set:\n{Waits()}{Remedy.ForDeadlock()}"
             : bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
@@ -46,25 +47,21 @@ internal sealed class Report(Story story)
     public static string Tidy(string bug) =>
         Tidyings.Aggregate(Remedy.AddTo(bug), (text, it) => Regex.Replace(text, it.Pattern, it.Replacement)).TrimEnd();
 
-    private List<string[]> Interleaving()
+    private List<string[]> Interleaving(Excerpt excerpt)
     {
-        List<List<Row>> turns = [];
-        foreach (var row in story.Rows.ToArray())
+        var rows = excerpt.Rows().ToList();
+        return [.. rows.Select((row, at) => row is null ? ["", Gap, ""] : new[]
         {
-            if (turns.Count == 0 || turns[^1][0].Who?.Owner != row.Who?.Owner) turns.Add([row]);
-            else if (row.Remark != Story.GoesOn || turns[^1][^1].Place != row.Place) turns[^1].Add(row);
-        }
-        var rows = Shorten([.. turns.SelectMany(turn => Shorten(turn, MostPerTurn))], MostRows);
-        return [.. rows.Select((row, at) => row == default ? ["", Gap, ""] : new[]
-        {
-            row.Who is null ? "clock" : at > 0 && rows[at - 1].Who?.Owner == row.Who.Owner ? "" : NameOf(row.Who),
+            row.Who is null ? "clock" : at > 0 && rows[at - 1]?.Who?.Owner == row.Who.Owner ? "" : NameOf(row.Who),
             $"{row.Place}",
-            SourceOf(row.Place) + (row.Remark is null ? "" : $"   <- {row.Remark}"),
+            SourceOf(row.Place) + (row.Remark is null ? "" : $"   <- {row.Remark}") + Values(excerpt.ValuesOf(row)),
         })];
     }
 
-    private static List<Row> Shorten(List<Row> rows, int most) =>
-        rows.Count <= most ? rows : [.. rows[..(most / 3)], default, .. rows[^(most / 2)..]];
+    private string Values(IEnumerable<Usage> usages) =>
+        string.Join(", ", usages.Select(it => $"{it.Words} {story.Names.Of(it.Value!.Value)}")) is [_, ..] values
+            ? $"   [{values}]"
+            : "";
 
     private string Waits()
     {
@@ -100,8 +97,7 @@ internal sealed class Report(Story story)
     private string HoldersOf(object gate) => string.Join(" and ",
         story.Holds.Where(hold => hold.Gate == gate && hold.IsTaken).Select(hold => NameOf(hold.Holder)).Distinct());
 
-    private string NameOf(Activity activity) =>
-        activity.Owner.Kind == Activity.Test ? "the test" : Numbered(activity.Owner, activity.Owner.Kind);
+    private string NameOf(Activity activity) => activity.Owner.Name ?? Numbered(activity.Owner, activity.Owner.Kind);
 
     private string NameOfGate(object gate) => Numbered(gate, gate is SemaphoreSlim ? "semaphore" : "lock");
 
@@ -117,6 +113,6 @@ internal sealed class Report(Story story)
         return text.Length > LongestSource ? text[..(LongestSource - Gap.Length)] + Gap : text;
     }
 
-    private static string Table(List<string[]> rows) => string.Join('\n', rows.Select(row => string.Concat(
+    public static string Table(List<string[]> rows) => string.Join('\n', rows.Select(row => string.Concat(
         row.Select((cell, column) => $"  {cell.PadRight(rows.Max(other => other[column].Length))}")).TrimEnd()));
 }

@@ -2,6 +2,7 @@ using Microsoft.Coyote.Rewriting;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Reference.Coyote.Assemblies;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -9,11 +10,12 @@ namespace Reference.Coyote.Rewriter;
 internal static class AssemblyPass
 {
     /// <summary>Returns false if it is rewritten already.</summary>
-    public static bool Rewrite(string path, ReplacementTable replacements, bool isPackage)
+    public static bool Rewrite(string path, ReplacementTable replacements, bool isPackage, SkippedMethods skipped)
     {
         var symbols = Path.ChangeExtension(path, "pdb");
         var hasSymbols = File.Exists(symbols);
         using var resolver = new DefaultAssemblyResolver();
+        resolver.ResolveFailure += StandIn;
         using var module = ModuleDefinition.ReadModule(path, new ReaderParameters
         {
             AssemblyResolver = resolver,
@@ -23,15 +25,20 @@ internal static class AssemblyPass
         });
         if (IsRewritten(module)) return false;
 
-        var announces = !Tools.MocksOrAsserts(Path.GetFileName(path));
-        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
+        var announces = Tools.SwitchesAtMemory(Path.GetFileName(path));
+        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(it => !skipped.Contains(it)))
         {
+            skipped.Current = method;
             if (announces) new LinePass(method.Body, replacements).Run();
             if (announces || method.Name == ".cctor") new AccessPass(method.Body, replacements).Run();
             new TaskPass(method.Body, replacements, isPackage).Run();
             if (isPackage) new PackagePass(method.Body, replacements).Run();
+            ThreadStatePass.Run(method.Body, replacements);
             new MethodPass(method.Body, replacements).Run();
+            AccessorPass.Run(method.Body, replacements);
+            AnnounceListener(method, replacements);
         }
+        skipped.Current = null;
         AllowAccessToReplacements(module);
 
         // Precompiled code no longer fits, and Cecil can write the assembly only without it.
@@ -41,12 +48,17 @@ internal static class AssemblyPass
         return true;
     }
 
+    /// <summary>An optional assembly may be missing. With an empty one in its place, its types are merely unknown.
+    /// </summary>
+    public static AssemblyDefinition StandIn(object resolver, AssemblyNameReference missing) =>
+        AssemblyDefinition.CreateAssembly(new(missing.Name, missing.Version), missing.Name, ModuleKind.Dll);
+
     public static bool IsRewritten(ModuleDefinition module) =>
         module.Assembly.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RewritingSignatureAttribute));
 
     /// <summary>The replacements are internal. The runtime lets an assembly call them if it has this attribute, which
     /// each assembly must declare for itself.</summary>
-    private static void AllowAccessToReplacements(ModuleDefinition module)
+    public static void AllowAccessToReplacements(ModuleDefinition module)
     {
         const string Namespace = "System.Runtime.CompilerServices", Name = "IgnoresAccessChecksToAttribute";
         var type = module.GetType(Namespace, Name) ?? Declare(module, Namespace, Name);
@@ -54,6 +66,14 @@ internal static class AssemblyPass
         {
             ConstructorArguments = { new(module.TypeSystem.String, typeof(AssemblyPass).Assembly.GetName().Name) },
         });
+    }
+
+    private static void AnnounceListener(MethodDefinition method, ReplacementTable replacements)
+    {
+        if (!method.IsVirtual || method.DeclaringType.BaseType?.Name
+            is not ("TraceListener" or "EventListener" or "TextWriter" or "StringWriter")) return;
+        var expect = replacements.MethodOf(typeof(RealLocks), nameof(RealLocks.Expect));
+        method.Body.Instructions.Insert(0, Instruction.Create(OpCodes.Call, method.Module.ImportReference(expect)));
     }
 
     private static TypeDefinition Declare(ModuleDefinition module, string space, string name)

@@ -37,10 +37,11 @@ internal static class Program
         var cache = new PackageCache(folder, rewriting);
         foreach (var name in Uses.InOrder(names, it => packages.OriginalOf(it) ?? (names.Contains(it) ? it : null)))
         {
-            if (packages.OriginalOf(name) is { } original) cache.Provide(name, original, names.Contains(name));
+            if (packages.OriginalOf(name) is { } original) cache.Provide(name, original);
             else rewriting.Rewrite(name, isPackage: false);
         }
         cache.DropUnused();
+        rewriting.WriteRuntimeTo(folder);
         manifest.Prefer(cache.Provided.Where(Frameworks.Contain), folder);
     }
 }

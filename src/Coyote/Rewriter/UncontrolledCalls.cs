@@ -18,7 +18,6 @@ internal static class UncontrolledCalls
     {
         // Only the constructor of a subclass has no replacement.
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
-        ("System.Threading.Barrier", "SignalAndWait") => true,
         // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
         ("System.Threading.Tasks.Parallel", "ForEach") => true,
         ("System.Collections.Concurrent.BlockingCollection", var name) =>
@@ -29,13 +28,9 @@ internal static class UncontrolledCalls
         _ => false,
     };
 
-    private static bool IsData(MethodReference call) => (TypeOf(call), call.Name) switch
-    {
-        ("System.Guid", "CreateVersion7") => true,
-        ("System.Random", "get_Shared") => true,
-        ("System.Random", ".ctor") => !call.HasParameters,
-        _ => false,
-    };
+    /// <summary>Only the constructor of a subclass has no replacement.</summary>
+    private static bool IsData(MethodReference call) =>
+        (TypeOf(call), call.Name, call.HasParameters) is ("System.Random", ".ctor", false);
 
     private static string TypeOf(MethodReference call) => call.DeclaringType.GetElementType().FullName.Split('`')[0];
 }

@@ -21,7 +21,11 @@ internal static class RealLocks
     [field: ThreadStatic]
     public static bool IsResolving { get; private set; }
 
-    /// <param name="countsCancel">Sampled runs don't switch in a token's callbacks, which saved names rely on.</param>
+    /// <summary>Each override in a listener or writer calls this, because .NET often calls those under a lock.
+    /// </summary>
+    public static void Expect() => Run.Current?.ExpectsRealLocks = !Run.Current.IsFirstEdition;
+
+    /// <param name="countsCancel">Sampled runs of the first edition don't switch in a token's callbacks.</param>
     public static bool MayBeHeldBy(StackTrace stack, bool countsCancel = true)
     {
         var isInLazy = false;

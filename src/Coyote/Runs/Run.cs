@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
@@ -12,18 +13,20 @@ internal sealed class Run
     private static readonly ConditionalWeakTable<Configuration, Func<ICoyoteRuntime, Run>> Starters = [];
     private static readonly ConditionalWeakTable<ICoyoteRuntime, Run> Started = [];
 
-    // Coyote gives each operation a new thread, so a thread belongs to one run, or to none, for all its life.
+    // Each operation has a new thread, or a worker that has cleared these.
     [ThreadStatic] private static Run? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
 
     private readonly Plan _plan;
     private int? _dice;
+    private SharedAccess? _access;
 
     public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan? longestStall, Story story,
         Func<Run, Execution>? explore = null)
     {
         (Runtime, _plan, Story, Execution) = (runtime, plan, story, explore?.Invoke(this));
         Route = new(Execution is null ? plan.Detours : null);
+        if (plan is { IsFirstEdition: false, IsExhaustive: false, Detours: null }) Strategy = new(plan);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
         if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
@@ -32,16 +35,33 @@ internal sealed class Run
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
         Faults = new(this);
+        if (Clock is not null && !plan.IsFirstEdition) ForeignCalls = new(this);
+        EscapedExceptions.Install();
         runtime.OnFailure += failure => Fail(failure.Message);
 
         bool IsSet(string setting) => Member(ConfigurationOf(runtime), setting) is true;
     }
+
+    /// <summary>Comes before the next run, and on no thread of this one. Those may still be unwinding.</summary>
+    public event Action? Ended;
 
     public static Run? Current => _isThreadKnown ? _ofThread : Find();
 
     public ICoyoteRuntime Runtime { get; }
 
     public Route Route { get; }
+
+    /// <summary>Null if the run follows detours or an exhaustive search, or if Coyote chooses.</summary>
+    public Strategy? Strategy { get; }
+
+    /// <summary>The last instruction that rewritten code has announced.</summary>
+    public int Site { get; set; }
+
+    /// <summary>Whether only one operation could take the last step.</summary>
+    public bool IsAlone { get; private set; }
+
+    /// <summary>Whether each switch looks for <see cref="RealLocks"/>, and not only one at an access.</summary>
+    public bool ExpectsRealLocks { get; set; }
 
     public Story Story { get; }
 
@@ -50,9 +70,19 @@ internal sealed class Run
 
     public bool SwitchesAtCalls => _plan.SwitchesAtCalls;
 
+    /// <inheritdoc cref="Plan.IsFirstEdition"/>
+    public bool IsFirstEdition => _plan.IsFirstEdition;
+
     public Clock? Clock { get; }
 
     public Faults Faults { get; }
+
+    public ForeignCalls? ForeignCalls { get; }
+
+    /// <summary>Tells the test from others, and is the same in each process.</summary>
+    public string Test { get; init; } = "";
+
+    public bool HasFailed { get; private set; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>
     public string? Report { get; private set; }
@@ -70,23 +100,44 @@ internal sealed class Run
 
     public Plan With(IReadOnlyList<Detour> detours) => _plan with { Dice = _dice, Detours = detours };
 
+    public void End() => Ended?.Invoke();
+
     public int DrawDice()
     {
         var drawn = Runtime.RandomInteger(int.MaxValue);
         return _dice ??= _plan.Dice ?? drawn;
     }
 
+    /// <summary>Takes a step before an access, unless the caller turns out to be under a real lock.</summary>
+    public void StepBefore(SharedAccess access, string? intent)
+    {
+        Notes.Intends(intent);
+        _access = IsFirstEdition ? null : access;
+        Operation.ScheduleNext();
+        _access = null;
+        Notes.Intends(null);
+    }
+
     /// <inheritdoc cref="Route.Choose"/>
     public object? Step(List<object> enabled, object current)
     {
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
+        ForeignCalls?.PassOnOtherWork();
         Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
-        return Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current);
+        var next = Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current)
+            ?? Strategy?.Choose(enabled, current, Site, _access, Clock?.Pace.NeedsFairness == true);
+
+        // A stack trace costs more than all else in a step, so only a switch takes one.
+        if ((_access is not null || (ExpectsRealLocks && enabled.Contains(current))) && Execution is null
+            && next != current && RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)) next = current;
+        (IsAlone, _access) = (enabled.Count == 1, null);
+        return next;
     }
 
     /// <summary>Writes the report at once, because Coyote then unwinds the tasks, which frees their locks.</summary>
     private void Fail(string bug)
     {
+        HasFailed = true;
         Execution?.Fail();
         if (OperationOfThread is { } operation)
         {
@@ -107,6 +158,7 @@ internal sealed class Run
             && $"{Member(runtime, "SchedulingPolicy")}" == "Interleaving"
             && Starters.TryGetValue(ConfigurationOf(runtime), out var start))
             Started.Add(runtime, _ofThread = start(runtime));
+        LocalQueue.Use(_ofThread?.ForeignCalls?.Queue);
         return _ofThread;
     }
 }
