@@ -138,7 +138,10 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         // Only the first run initializes static fields, so its failure may be one that can't be replayed.
         Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall,
             new(Runs == 0 ? Math.Max(mostLines, LinesOfFirstRun) : mostLines),
-            decider is null ? null : run => new(run, decider(), switches.Memory)) { Test = _test });
+            decider is null ? null : run => new(run, decider(), switches.Memory))
+        {
+            Test = _test,
+        });
         using var engine = create(first.ApplyTo(configuration, runs));
         Steering.Install(engine, drawsValues: decider is not null);
         if (configuration.VerbosityLevel <= VerbosityLevel.Error
@@ -149,8 +152,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         engine.RegisterEndIterationCallBack(_ =>
         {
             Runs++;
-            if (_last is { HasFailed: false } && isLate?.Invoke() == true) engine.Stop();
             _last?.End();
+            if (_last is { HasFailed: false } && isLate?.Invoke() == true) engine.Stop();
             if (_last?.Execution is { HasPassed: true } run && goesOn?.Invoke(run) == false) engine.Stop();
         });
         engine.Run();

@@ -4,6 +4,9 @@ using System.Reflection;
 
 namespace Reference.Coyote.Races;
 
+/// <summary>Marks a replacement for a type of .NET that isn't thread-safe.</summary>
+internal interface INotThreadSafe;
+
 /// <summary>The mutable types of .NET that only one task at a time may change.</summary>
 internal static class UnsafeCollections
 {
@@ -41,7 +44,7 @@ internal static class UnsafeCollections
 
     /// <summary>A subclass that overrides a method may take a lock there.</summary>
     private static bool IsUnsafe(Type type) => (!type.IsNested && Include(type.Namespace, type.Name))
-        || IsBuilder(type.Namespace, type.Name) || type == typeof(Replacements.UnsharedRandom)
+        || IsBuilder(type.Namespace, type.Name) || type.IsAssignableTo(typeof(INotThreadSafe))
         || type == typeof(MemoryStream) || type == typeof(StringWriter) || type == typeof(StreamWriter)
         || (type.BaseType is { } parent && IsUnsafe(parent) && !type.GetMethods(Own).Any(method =>
             method.GetBaseDefinition().DeclaringType is var first && first != type && first != typeof(object)));

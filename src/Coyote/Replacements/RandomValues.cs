@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
 using Reference.Coyote.Steps;
 
@@ -50,8 +51,7 @@ internal class Randoms(bool isInPackage) : Random(0)
         $"{run.Plan.Strategy}:{run.Plan.Seed}:{run.Test}")));
 }
 
-/// <summary>Like the <see cref="Random"/> that it stands for, this counts as not thread-safe.</summary>
-internal sealed class UnsharedRandom() : Randoms(isInPackage: false);
+internal sealed class UnsharedRandom() : Randoms(isInPackage: false), INotThreadSafe;
 
 [Replaces(typeof(Guid))]
 internal static class Guids

@@ -2,6 +2,7 @@ using Microsoft.Coyote;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
+using Reference.Coyote.Replacements;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
@@ -33,9 +34,10 @@ internal static class RuntimePass
         {
             if (instruction.Operand is not MethodReference call
                 || HookOf(body.Method, call) is not var (hook, arguments)) continue;
+            var owner = hook == nameof(Contexts.ForAwaiters) ? typeof(Contexts) : typeof(Workers);
             body.SimplifyMacros();
             instruction.OpCode = OpCodes.Call;
-            instruction.Operand = body.Method.Module.ImportReference(replacements.MethodOf(typeof(Workers), hook));
+            instruction.Operand = body.Method.Module.ImportReference(replacements.MethodOf(owner, hook));
             body.Prepend(instruction, arguments.Select(load => Instruction.Create(load)));
         }
     }
@@ -56,7 +58,7 @@ internal static class RuntimePass
             ("Exit", nameof(Monitor), "Exit") => (nameof(Workers.Exit), []),
             (_, _, "StartMonitoringDeadlocks") => (nameof(Workers.Watch), []),
             ("SetCurrentExecutionContext", _, "SetSynchronizationContext") => (nameof(Workers.Begin), []),
-            ("TryGetFromSynchronizationContext", _, "get_Current") => (nameof(Workers.Context), []),
+            ("TryGetFromSynchronizationContext", _, "get_Current") => (nameof(Contexts.ForAwaiters), []),
             (_, nameof(Guid), "NewGuid") => (nameof(Workers.NewId), []),
             _ => null,
         };

@@ -67,8 +67,6 @@ internal sealed class Workers : IDisposable
         _ = Run.Current;
     }
 
-    public static SynchronizationContext? Context() => Replacements.Contexts.ForAwaiters();
-
     public static void Signal(ManualResetEventSlim turn)
     {
         if (turn is Worker worker) WakeAtExit(worker.Turn);
