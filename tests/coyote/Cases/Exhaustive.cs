@@ -50,8 +50,9 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_bounded_queue_takes_one_schedule_for_each_order_of_its_lock() => Assert.StartsWith(
-        "The test passes in every schedule (16 schedules).", $"{CoyoteTest.Explore(() => UseQueue(true, each: 1))}");
+    public void A_bounded_queue_takes_one_schedule_for_each_order_of_its_lock() => Assert.Equal(
+        "The test passes in every schedule (16 schedules). This assumes sequentially consistent memory.",
+        $"{CoyoteTest.Explore(() => UseQueue(true, each: 1))}");
 
     [Fact]
     public void Monitor_Wait_adds_no_schedules_for_pulses_after_the_one_that_wakes_it() =>
