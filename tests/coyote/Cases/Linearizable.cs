@@ -55,7 +55,7 @@ public class Linearizable
     }
 
     [Fact]
-    public void A_check_of_nothing_is_refused()
+    public void An_empty_list_of_operations_or_a_null_object_is_refused()
     {
         Assert.Throws<ArgumentException>(() => CoyoteTest.CheckLinearizable(() => "", new()));
         Assert.Contains("create returns null", Failure<string>(() => null!, new() { text => text.Length }));

@@ -5,7 +5,7 @@ public class RandomValues
     private static readonly Random Static = new();
 
     [Fact]
-    public void GUIDs_and_random_numbers_differ_between_runs_and_repeat_with_them()
+    public void NewGuid_and_Random_follow_from_the_seed_of_the_run()
     {
         var drawn = Draw();
         Assert.Equal(drawn, Draw());
@@ -13,7 +13,7 @@ public class RandomValues
     }
 
     [Fact]
-    public void They_are_really_random_if_that_is_allowed() => Assert.Empty(
+    public void Allowing_data_nondeterminism_gives_really_random_values() => Assert.Empty(
         Draw(c => c.WithPartiallyControlledDataNondeterminismAllowed())
             .Intersect(Draw(c => c.WithPartiallyControlledDataNondeterminismAllowed())));
 

@@ -67,7 +67,7 @@ public class Reports
         "read item 1 = 1, wrote item 1 = 2", "throws EqualException.*read added = 2");
 
     [Fact]
-    public void A_value_is_shown_without_a_call_of_its_methods() => Explains(async () =>
+    public void A_report_shows_a_value_without_calling_its_ToString() => Explains(async () =>
     {
         Touchy? last = null;
         await Twice(() => last = new() { Next = last });

@@ -55,7 +55,7 @@ public class Streams
     });
 
     [Fact]
-    public Task A_writer_may_synchronize_while_a_real_lock_is_held() => Passes(async () =>
+    public Task A_TextWriter_may_take_a_lock_while_NET_holds_its_own() => Passes(async () =>
     {
         var counter = new CountingWriter();
         var writer = TextWriter.Synchronized(counter);
@@ -78,7 +78,7 @@ public class Streams
     });
 
     [Fact]
-    public void A_read_that_nobody_answers_is_a_deadlock() =>
+    public void A_read_without_a_writer_is_a_deadlock() =>
         Fails("Deadlock detected", () => new GatedStream().CopyToAsync(Stream.Null));
 
     [Fact]

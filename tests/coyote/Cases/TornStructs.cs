@@ -12,7 +12,7 @@ public class TornStructs
         Explains(() => Replace(Ones, Twos), "the rest of Value", @"read Value = \((1, 2|2, 1)\)");
 
     [Fact]
-    public void Structs_of_NET_tear()
+    public void A_torn_read_of_a_decimal_Guid_Nullable_or_tuple_is_found()
     {
         FailsInBothSearches("torn", () => Replace(1m, 2.5m));
         FailsInBothSearches("torn", () => Replace(Guid.Empty, Guid.AllBitsSet));
@@ -23,7 +23,7 @@ public class TornStructs
 
     [Theory, InlineData("static"), InlineData("element"), InlineData("span"), InlineData("default")]
     [InlineData("nested"), InlineData("in place")]
-    public void Each_kind_of_variable_tears(string kind) => FailsInBothSearches("torn", () =>
+    public void A_torn_read_is_found_wherever_the_struct_is(string kind) => FailsInBothSearches("torn", () =>
     {
         var (array, field, outer) = (new[] { Ones }, _static = Ones, (Inner: Ones, 0));
         return kind switch
@@ -46,14 +46,14 @@ public class TornStructs
     });
 
     [Fact]
-    public void One_word_never_tears()
+    public void A_struct_of_8_bytes_is_copied_atomically()
     {
         Assert.True(CoyoteTest.Explore(() => Replace((1, 1), (2, 2))).IsComplete);
         Assert.True(CoyoteTest.Explore(() => Replace(0L, -1L)).IsComplete);
     }
 
     [Fact]
-    public void A_large_struct_with_references_stays_whole_under_a_lock() => Assert.True(CoyoteTest.Explore(() =>
+    public void An_InlineArray_of_references_is_not_torn_under_a_lock() => Assert.True(CoyoteTest.Explore(() =>
     {
         var (shared, names) = (new Box<Names>(), new Names());
         for (var at = 0; at < 10; at++) names[at] = ($"name {at}", (byte)at);
@@ -68,7 +68,7 @@ public class TornStructs
     }).IsComplete);
 
     [Fact]
-    public Task An_array_of_a_derived_class_works_in_generic_code() => Passes(() =>
+    public Task A_covariant_array_works_in_generic_code() => Passes(() =>
     {
         return Twice(() => Assert.Equal("a", Swap<object>(new[] { "a" }, "b")));
 

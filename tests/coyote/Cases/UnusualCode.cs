@@ -28,7 +28,7 @@ public class UnusualCode
     }, runs: 12);
 
     [Fact]
-    public void Another_UnsafeAccessor_for_timers_fails_by_name() =>
+    public void An_unsupported_UnsafeAccessor_for_a_timer_is_refused_by_name() =>
         Fails("TimerQueueTimer..ctor", () => Task.FromResult(NewTimer(_ => { }, null, 1u, 0u, false)));
 
     [Fact]
@@ -36,7 +36,7 @@ public class UnusualCode
         Assert.Throws<FileNotFoundException>(() => new Polly.ResiliencePipelineBuilder().Build());
 
     [Fact]
-    public Task An_async_method_that_uses_a_missing_assembly_does_so_too() => Assert.ThrowsAsync<FileNotFoundException>(
+    public Task An_async_method_that_uses_a_missing_assembly_throws() => Assert.ThrowsAsync<FileNotFoundException>(
         async () => await Polly.ResiliencePipeline.Empty.ExecuteAsync(_ => default));
 
     [Fact]
