@@ -124,6 +124,7 @@ internal static class Cancellations
     public static void Dispose(this IDisposable self)
     {
         if (self is Source or CancellationTokenRegistration && Run.Current is not null) Unlink(self);
+        if (self is ReaderWriterLockSlim gate) ReaderWriterLocks.Dispose(gate);
         self.Dispose();
     }
 

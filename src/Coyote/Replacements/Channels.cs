@@ -9,20 +9,21 @@ internal static class Channels
 {
     public static Channel<T> CreateBounded<T>(int capacity) => Wrap(Channel.CreateBounded<T>(capacity));
 
-    public static Channel<T> CreateBounded<T>(BoundedChannelOptions options) => Wrap(Channel.CreateBounded<T>(options));
+    public static Channel<T> CreateBounded<T>(BoundedChannelOptions options) =>
+        Wrap(Channel.CreateBounded<T>(options), options);
 
     public static Channel<T> CreateBounded<T>(BoundedChannelOptions options, Action<T>? itemDropped) =>
-        Wrap(Channel.CreateBounded(options, Announced(itemDropped)));
+        Wrap(Channel.CreateBounded(options, Announced(itemDropped)), options);
 
     public static Channel<T> CreateUnbounded<T>() => Wrap(Channel.CreateUnbounded<T>());
 
     public static Channel<T> CreateUnbounded<T>(UnboundedChannelOptions options) =>
-        Wrap(Channel.CreateUnbounded<T>(options));
+        Wrap(Channel.CreateUnbounded<T>(options), options);
 
     public static Channel<T> CreateUnboundedPrioritized<T>() => Wrap(Channel.CreateUnboundedPrioritized<T>());
 
     public static Channel<T> CreateUnboundedPrioritized<T>(UnboundedPrioritizedChannelOptions<T> options) =>
-        Wrap(Channel.CreateUnboundedPrioritized(options));
+        Wrap(Channel.CreateUnboundedPrioritized(options), options);
 
     /// <summary>A callback such as <c>queue.Enqueue</c> tells an exhaustive search nothing by itself.</summary>
     private static Action<T>? Announced<T>(Action<T>? callback) => callback is null || ExploredThread.Current is null
@@ -33,5 +34,6 @@ internal static class Channels
             callback(item);
         };
 
-    private static ControlledChannel<T> Wrap<T>(Channel<T> real) => new(real);
+    private static ControlledChannel<T> Wrap<T>(Channel<T> real, ChannelOptions? options = null) =>
+        new(real) { ResumesInline = options is { AllowSynchronousContinuations: true } };
 }

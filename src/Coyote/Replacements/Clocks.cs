@@ -11,7 +11,10 @@ internal static class Clocks
 {
     public static ITimer CreateTimer(
         this TimeProvider self, TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        Control.TimersOf(self, "System.TimeProvider.CreateTimer").CreateTimer(callback, state, dueTime, period);
+        Control.TimersOf(self, "System.TimeProvider.CreateTimer") is var clock
+        && (clock is Clock || clock == TimeProvider.System) && callback is not null
+            ? (ITimer)Timers.NewInner(callback, state, dueTime, period, flows: true)
+            : clock.CreateTimer(callback!, state, dueTime, period);
 
     public static DateTimeOffset GetUtcNow(this TimeProvider self) => Behind(self, nameof(GetUtcNow)).GetUtcNow();
 

@@ -13,7 +13,7 @@ internal sealed class ContinuationScheduler : TaskScheduler
     {
         try
         {
-            Internals.Schedule(_runtime, () => TryExecuteTask(task));
+            using (ExecutionContext.SuppressFlow()) Internals.Schedule(_runtime, () => TryExecuteTask(task));
         }
         catch (ThreadInterruptedException)
         {
@@ -21,7 +21,8 @@ internal sealed class ContinuationScheduler : TaskScheduler
         }
     }
 
-    protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => TryExecuteTask(task);
+    protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) =>
+        !Control.ForbidsInlining && TryExecuteTask(task);
 
     protected override IEnumerable<Task> GetScheduledTasks() => [];
 }

@@ -87,8 +87,22 @@ internal static class Continuations
 
     public static void Start(this Task self) => Start(self, TaskScheduler.Current);
 
-    public static void Start(this Task self, TaskScheduler scheduler) =>
-        self.Start(StandsForPool(scheduler, nameof(Start)) ? CoyoteTask.Factory.Scheduler! : scheduler);
+    public static void Start(this Task self, TaskScheduler scheduler)
+    {
+        var isForPool = StandsForPool(scheduler, nameof(Start));
+        if (isForPool) Control.HideScheduler(self);
+        self.Start(isForPool ? CoyoteTask.Factory.Scheduler! : scheduler);
+    }
+
+    public static void RunSynchronously(this Task self) => RunSynchronously(self, TaskScheduler.Current);
+
+    /// <summary>Another scheduler may decline to run the task inline, and .NET would then really block.</summary>
+    public static void RunSynchronously(this Task self, TaskScheduler scheduler)
+    {
+        if (scheduler is not null && !StandsForPool(scheduler, nameof(RunSynchronously)))
+            Control.ReportConcurrency("System.Threading.Tasks.Task.RunSynchronously");
+        Internals.Adopt(self).RunSynchronously(scheduler!);
+    }
 
     internal static bool IsControlled(TaskScheduler scheduler) =>
         SchedulerPairs.IsOfRun(scheduler) || RewritingEngine.IsAssemblyRewritten(scheduler.GetType().Assembly);

@@ -18,11 +18,15 @@ internal static class Control
 
     public static bool SwitchesAtLocks => SwitchesAtLocksIn(Internals.ConfigurationOf(RuntimeProvider.Current));
 
+    [field: ThreadStatic]
+    public static bool ForbidsInlining { get; private set; }
+
     /// <summary>Completes tasks so that their continuations become operations of their own. One that finds its own
     /// context would run at once.</summary>
     public static void WithoutInlining(Action complete)
     {
-        var context = SynchronizationContext.Current;
+        var (context, wasForbidden) = (SynchronizationContext.Current, ForbidsInlining);
+        ForbidsInlining = Run.Current is { IsFirstEdition: false };
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
@@ -30,6 +34,7 @@ internal static class Control
         }
         finally
         {
+            ForbidsInlining = wasForbidden;
             SynchronizationContext.SetSynchronizationContext(context);
         }
     }
@@ -60,6 +65,29 @@ internal static class Control
         var copy = new TaskCompletionSource<T>();
         WhenDone(task, () => copy.SetFromTask(task));
         return copy.Task;
+    }
+
+    /// <summary>Returns a cancelled task that throws this very exception, and no <c>TaskCanceledException</c>.
+    /// </summary>
+    public static Task<T> Cancelled<T>(OperationCanceledException error)
+    {
+        var builder = AsyncTaskMethodBuilder<T>.Create();
+        builder.SetException(error);
+        return builder.Task;
+    }
+
+    public static Task<T> OrCancelled<T>(Func<Task<T>> start) => (Task<T>)OrCancelled<T>((Func<Task>)start);
+
+    public static Task OrCancelled<T>(Func<Task> start)
+    {
+        try
+        {
+            return start();
+        }
+        catch (OperationCanceledException error)
+        {
+            return Cancelled<T>(error);
+        }
     }
 
     /// <summary>Reports a call whose <c>ValueTask</c> waits for something outside the run, such as a socket.
@@ -113,6 +141,9 @@ internal static class Control
         }, null);
     }
 
+    /// <summary>Lets the task's code see the default scheduler, for which ours stand.</summary>
+    public static void HideScheduler(Task task) => FlagsOf(task) |= (int)TaskCreationOptions.HideScheduler;
+
     public static void Trust(Task task) => Internals.Adopt(task);
 
     /// <summary>A run that allows uncontrolled threads has no clock, and must go on doubting.</summary>
@@ -155,6 +186,9 @@ internal static class Control
             return true;
         }
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_stateFlags")]
+    private static extern ref int FlagsOf(Task task);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsLockAccessRaceCheckingEnabled")]
     private static extern ref bool SwitchesAtLocksIn(Configuration configuration);

@@ -20,6 +20,10 @@ internal sealed class ControlledChannel<T> : Channel<T>
     public ControlledChannel(Channel<T> real) =>
         (Reader, Writer) = (new ControlledReader(this, real.Reader), new ControlledWriter(this, real.Writer));
 
+    public bool ResumesInline { get; init; }
+
+    public Func<CancellationToken, OperationCanceledException> Cancellation { get; init; } = token => new(token);
+
     private bool IsControlled => _isMadeInRun || Control.FullRun is not null;
 
     private TResult Step<TResult>(Func<TResult> call)
@@ -50,12 +54,12 @@ internal sealed class ControlledChannel<T> : Channel<T>
         Func<CancellationToken, ValueTask<TResult>> call, CancellationToken cancellation, string wanted = Item) =>
         Step(() =>
         {
-            if (!IsControlled) return call(cancellation);
+            if (!IsControlled || cancellation.IsCancellationRequested) return call(cancellation);
             var waking = WakeOn(cancellation, out var own);
             var real = call(own);
             var result = new TaskCompletionSource<TResult>();
             Add(new(() => real.IsCompleted, () => result.SetFromTask(real.IsCanceled && own.IsCancellationRequested
-                ? Task.FromCanceled<TResult>(cancellation)
+                ? Control.Cancelled<TResult>(Cancellation(cancellation))
                 : real.AsTask()), waking));
             Notes.Promises(result.Task, wanted);
             return new ValueTask<TResult>(Control.Registered(Internals.Adopt(result.Task), cancellation));
@@ -63,12 +67,13 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
     private ValueTask StepAsync(Func<CancellationToken, ValueTask> call, CancellationToken cancellation) => Step(() =>
     {
-        if (!IsControlled) return call(cancellation);
+        if (!IsControlled || cancellation.IsCancellationRequested) return call(cancellation);
         var waking = WakeOn(cancellation, out var own);
         var real = call(own);
         var result = new TaskCompletionSource();
-        Add(new(() => real.IsCompleted, () => result.SetFromTask(
-            real.IsCanceled && own.IsCancellationRequested ? Task.FromCanceled(cancellation) : real.AsTask()), waking));
+        Add(new(() => real.IsCompleted, () => result.SetFromTask(real.IsCanceled && own.IsCancellationRequested
+            ? Control.Cancelled<bool>(Cancellation(cancellation))
+            : real.AsTask()), waking));
         Notes.Promises(result.Task, Room);
         return new ValueTask(Control.Registered(Internals.Adopt(result.Task), cancellation));
     });
@@ -104,7 +109,11 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
     private void Wake()
     {
-        while (TakeOne() is { } wait) Control.WithoutInlining(wait.End);
+        while (TakeOne() is { } wait)
+        {
+            if (ResumesInline && Run.Current is { IsFirstEdition: false }) wait.End();
+            else Control.WithoutInlining(wait.End);
+        }
     }
 
     private Wait? TakeOne()

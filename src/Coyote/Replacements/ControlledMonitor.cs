@@ -40,6 +40,10 @@ internal sealed class ControlledMonitor
             }
         }
         if (_depth++ == 0) Notes.Takes(this);
+
+        // Without a switch while the lock is held, no other TryEnter would fail.
+        if (timeoutMs != Timeout.Infinite && Run.Current is { IsFirstEdition: false, Execution: null }
+            && Control.SwitchesAtLocks) Operation.ScheduleNext();
         return true;
     }
 

@@ -20,7 +20,7 @@ internal static class Delays
 
     /// <summary>Coyote's own delay may end at any step, even if it is infinite or was cancelled before.</summary>
     public static Task Delay(TimeSpan delay, CancellationToken cancellation) =>
-        IsOn && (delay == Never || cancellation.IsCancellationRequested)
+        IsOn && (VirtualTimer.Checked(delay, nameof(delay)) == Never || cancellation.IsCancellationRequested)
             ? Until(new TaskCompletionSource().Task, cancellation)
             : Clock.Use() is { } clock ? Start(delay, clock, Purpose.Delay, cancellation)
             : CoyoteTask.Delay(delay, cancellation);
@@ -31,7 +31,7 @@ internal static class Delays
     {
         if (!IsOn) return Task.Delay(delay, clock, cancellation);
         clock = TimersOf(clock, "System.Threading.Tasks.Task.Delay");
-        if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
+        if (cancellation.IsCancellationRequested) return Task.Delay(delay, clock, cancellation);
         return clock is Clock own
             ? Start(delay, own, Purpose.Timer, cancellation)
             : Until(Task.Delay(delay, clock), cancellation);

@@ -35,6 +35,7 @@ internal static class EventWaits
 
     public static bool WaitOne(this WaitHandle self, int timeout)
     {
+        if (Mutexes.GateOf(self) is { } gate) return ReaderWriterLocks.TryEnterWriteLock(gate, timeout);
         if (RunHandles.Current is { } run) return run.Wait([self], needsAll: false, timeout) == 0;
         if (!NeedsOwnWait([self], timeout)) return Theirs.WaitOne(self, timeout);
         var isTaken = false;
@@ -67,6 +68,22 @@ internal static class EventWaits
         RunHandles.Current is { } run ? run.Wait(handles, needsAll: true, timeout) == 0
         : NeedsOwnWait(handles, timeout) ? Take(handles, handles.Length, timeout) == 0
         : Theirs.WaitAll(handles, timeout);
+
+    public static bool SignalAndWait(WaitHandle signal, WaitHandle awaited) =>
+        SignalAndWait(signal, awaited, Timeout.Infinite, false);
+
+    public static bool SignalAndWait(WaitHandle signal, WaitHandle awaited, TimeSpan timeout, bool _) =>
+        SignalAndWait(signal, awaited, Ms(timeout), false);
+
+    public static bool SignalAndWait(WaitHandle signal, WaitHandle awaited, int timeout, bool _)
+    {
+        if (!Control.IsOn || signal is null || awaited is null)
+            return WaitHandle.SignalAndWait(signal!, awaited!, timeout, false);
+        if (signal is Mutex mutex) Mutexes.ReleaseMutex(mutex);
+        else if (signal is Semaphore semaphore) Release(semaphore);
+        else Set((EventWaitHandle)signal);
+        return WaitOne(awaited, timeout);
+    }
 
     public static bool Set(this EventWaitHandle self) =>
         RunHandles.Current?.Change(self, signals: 1, self.Set) ?? TheirEvent.Set(self);
@@ -124,9 +141,11 @@ internal static class EventWaits
 [Replaces(typeof(Semaphore))]
 internal static class UnnamedSemaphores
 {
-    public static Semaphore New(int count, int most)
+    public static Semaphore New(int count, int most) => New(count, most, name: null);
+
+    public static Semaphore New(int count, int most, string? name)
     {
-        if (Control.FullRun is null) Control.ReportConcurrency("System.Threading.Semaphore..ctor");
-        return new(count, most);
+        if (name is not null || Control.FullRun is null) Control.ReportConcurrency("System.Threading.Semaphore..ctor");
+        return new(count, most, name);
     }
 }

@@ -16,6 +16,7 @@ internal static class Monitors
 
     public static void Enter(object gate, ref bool isTaken)
     {
+        RequireFalse(isTaken);
         if (ControlledMonitor.Of(gate) is { } monitor) isTaken = monitor.TryEnter(Timeout.Infinite);
         else CoyoteMonitor.Enter(gate, ref isTaken);
     }
@@ -26,6 +27,7 @@ internal static class Monitors
 
     public static bool TryEnter(object gate, int timeout)
     {
+        ArgumentOutOfRangeException.ThrowIfLessThan(timeout, Timeout.Infinite);
         if (ControlledMonitor.Of(gate) is { } monitor) return monitor.TryEnter(timeout);
 
         // Coyote's version waits for the lock, so it never returns false.
@@ -33,11 +35,16 @@ internal static class Monitors
         return CoyoteMonitor.TryEnter(gate, TimeSpan.FromMilliseconds(timeout));
     }
 
-    public static void TryEnter(object gate, ref bool isTaken) => isTaken = TryEnter(gate);
+    public static void TryEnter(object gate, ref bool isTaken) => TryEnter(gate, 0, ref isTaken);
 
-    public static void TryEnter(object gate, int timeout, ref bool isTaken) => isTaken = TryEnter(gate, timeout);
+    public static void TryEnter(object gate, TimeSpan timeout, ref bool isTaken) =>
+        TryEnter(gate, Ms(timeout), ref isTaken);
 
-    public static void TryEnter(object gate, TimeSpan timeout, ref bool isTaken) => isTaken = TryEnter(gate, timeout);
+    public static void TryEnter(object gate, int timeout, ref bool isTaken)
+    {
+        RequireFalse(isTaken);
+        isTaken = TryEnter(gate, timeout);
+    }
 
     public static void Exit(object gate)
     {
@@ -77,6 +84,11 @@ internal static class Monitors
     }
 
     internal static object OfType(RuntimeTypeHandle type) => Type.GetTypeFromHandle(type)!;
+
+    private static void RequireFalse(bool lockTaken)
+    {
+        if (lockTaken) throw new ArgumentException("The argument must be false.", nameof(lockTaken));
+    }
 
     private sealed class Held(object gate) : IDisposable
     {

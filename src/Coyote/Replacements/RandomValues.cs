@@ -72,3 +72,15 @@ internal static class Guids
         return new(bytes, bigEndian: true);
     }
 }
+
+/// <summary>These numbers often decide what the code does next, as a jitter does. Random bytes rarely do.</summary>
+[Replaces(typeof(RandomNumberGenerator))]
+internal static class SecureRandoms
+{
+    public static int GetInt32(int end) => Redrawn(RandomNumberGenerator.GetInt32(end), 0, end);
+
+    public static int GetInt32(int first, int end) => Redrawn(RandomNumberGenerator.GetInt32(first, end), first, end);
+
+    private static int Redrawn(int real, int first, int end) =>
+        Run.Current is null ? real : Randoms.Seeded(nameof(RandomNumberGenerator))?.Next(first, end) ?? real;
+}

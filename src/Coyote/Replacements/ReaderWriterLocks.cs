@@ -13,12 +13,14 @@ internal static class ReaderWriterLocks
 {
     private static readonly ConditionalWeakTable<Run, ConditionalWeakTable<Gate, Twin>> Twins = [];
 
+    private enum Mode { Read, Upgrade, Write }
+
     public static void EnterReadLock(this Gate self) => TryEnterReadLock(self, -1);
 
     public static bool TryEnterReadLock(this Gate self, TimeSpan timeout) => TryEnterReadLock(self, Ms(timeout));
 
     public static bool TryEnterReadLock(this Gate self, int timeout) =>
-        Enter(self, timeout, static (gate, timeout) => gate.TryEnterReadLock(timeout));
+        Enter(self, Mode.Read, timeout, static (gate, timeout) => gate.TryEnterReadLock(timeout));
 
     public static void ExitReadLock(this Gate self) => Exit(self, static gate => gate.ExitReadLock());
 
@@ -28,7 +30,7 @@ internal static class ReaderWriterLocks
         TryEnterUpgradeableReadLock(self, Ms(timeout));
 
     public static bool TryEnterUpgradeableReadLock(this Gate self, int timeout) =>
-        Enter(self, timeout, static (gate, timeout) => gate.TryEnterUpgradeableReadLock(timeout));
+        Enter(self, Mode.Upgrade, timeout, static (gate, timeout) => gate.TryEnterUpgradeableReadLock(timeout));
 
     public static void ExitUpgradeableReadLock(this Gate self) =>
         Exit(self, static gate => gate.ExitUpgradeableReadLock());
@@ -38,7 +40,7 @@ internal static class ReaderWriterLocks
     public static bool TryEnterWriteLock(this Gate self, TimeSpan timeout) => TryEnterWriteLock(self, Ms(timeout));
 
     public static bool TryEnterWriteLock(this Gate self, int timeout) =>
-        Enter(self, timeout, static (gate, timeout) => gate.TryEnterWriteLock(timeout));
+        Enter(self, Mode.Write, timeout, static (gate, timeout) => gate.TryEnterWriteLock(timeout));
 
     public static void ExitWriteLock(this Gate self) => Exit(self, static gate => gate.ExitWriteLock());
 
@@ -56,7 +58,24 @@ internal static class ReaderWriterLocks
 
     public static int get_RecursiveWriteCount(this Gate self) => Of(self).RecursiveWriteCount;
 
-    private static bool Enter(Gate self, int timeout, Func<Gate, int, bool> tryEnter)
+    public static int get_WaitingReadCount(this Gate self) => Waiting(self, Mode.Read) ?? self.WaitingReadCount;
+
+    public static int get_WaitingUpgradeCount(this Gate self) =>
+        Waiting(self, Mode.Upgrade) ?? self.WaitingUpgradeCount;
+
+    public static int get_WaitingWriteCount(this Gate self) => Waiting(self, Mode.Write) ?? self.WaitingWriteCount;
+
+    public static void Dispose(this Gate self)
+    {
+        if (Control.FullRun is { } run && Of(self) is Twin twin && Internals.IsRunning(run.Runtime)
+            && (twin.IsMine || twin.Waiting.Count > 0))
+            throw new SynchronizationLockException("The lock is disposed of while it is in use.");
+        self.Dispose();
+    }
+
+    private static int? Waiting(Gate self, Mode mode) => (Of(self) as Twin)?.Waiting.Count(it => it == mode);
+
+    private static bool Enter(Gate self, Mode mode, int timeout, Func<Gate, int, bool> tryEnter)
     {
         if (!Control.Controls("System.Threading.ReaderWriterLockSlim.Enter") || Of(self) is not Twin twin)
             return tryEnter(self, timeout);
@@ -64,10 +83,20 @@ internal static class ReaderWriterLocks
         if (Control.SwitchesAtLocks) Operation.ScheduleNext();
         Notes.Wants(twin);
         using var deadline = new Deadline(timeout);
-        for (var exits = twin.Exits; !tryEnter(twin, 0); exits = twin.Exits)
-            if (!deadline.Await(() => twin.Exits != exits)) return false;
+        while (IsBehindWriter() || !tryEnter(twin, 0))
+        {
+            if (timeout == 0 && !Run.Current!.IsFirstEdition) return false;
+            var (exits, wasBehindWriter) = (twin.Exits, IsBehindWriter());
+            twin.Waiting.Add(mode);
+            var mayBeFree = deadline.Await(() => wasBehindWriter ? !twin.HasWaitingWriter : twin.Exits != exits);
+            twin.Waiting.Remove(mode);
+            if (!mayBeFree) return false;
+        }
         Notes.Takes(twin);
         return true;
+
+        bool IsBehindWriter() =>
+            mode != Mode.Write && twin is { HasWaitingWriter: true, IsMine: false } && !Run.Current!.IsFirstEdition;
     }
 
     private static void Exit(Gate self, Action<Gate> exit)
@@ -90,5 +119,11 @@ internal static class ReaderWriterLocks
     private sealed class Twin(LockRecursionPolicy policy) : Gate(policy)
     {
         public int Exits { get; set; }
+
+        public List<Mode> Waiting { get; } = [];
+
+        public bool HasWaitingWriter => Waiting.Contains(Mode.Write);
+
+        public bool IsMine => IsReadLockHeld || IsUpgradeableReadLockHeld || IsWriteLockHeld;
     }
 }

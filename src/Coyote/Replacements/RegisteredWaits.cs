@@ -21,7 +21,7 @@ internal static class RegisteredWaits
 
     public static RegisteredWaitHandle RegisterWaitForSingleObject(
         WaitHandle handle, WaitOrTimerCallback callback, object? state, long timeout, bool once) =>
-        Register(handle, callback, state, checked((int)timeout), once, flows: true);
+        Register(handle, callback, state, Deadline.Ms(TimeSpan.FromMilliseconds(timeout)), once, flows: true);
 
     public static RegisteredWaitHandle RegisterWaitForSingleObject(
         WaitHandle handle, WaitOrTimerCallback callback, object? state, TimeSpan timeout, bool once) =>
@@ -37,7 +37,7 @@ internal static class RegisteredWaits
 
     public static RegisteredWaitHandle UnsafeRegisterWaitForSingleObject(
         WaitHandle handle, WaitOrTimerCallback callback, object? state, long timeout, bool once) =>
-        Register(handle, callback, state, checked((int)timeout), once, flows: false);
+        Register(handle, callback, state, Deadline.Ms(TimeSpan.FromMilliseconds(timeout)), once, flows: false);
 
     public static RegisteredWaitHandle UnsafeRegisterWaitForSingleObject(
         WaitHandle handle, WaitOrTimerCallback callback, object? state, TimeSpan timeout, bool once) =>

@@ -1,50 +1,106 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
+using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>Coyote's model of a <see cref="SemaphoreSlim"/> serves only one run, so each other run gets its own. Slots
-/// beyond the initial count are signals, and outlast the run. Slots that it still holds at its end are free again.
-/// </summary>
-internal static class RunSemaphore
+/// <summary>One run's copy of a <see cref="SemaphoreSlim"/>. As in the original, blocked threads compete for a slot,
+/// while asynchronous waits are handed theirs in order.</summary>
+/// <remarks>Slots beyond the initial count are signals, and outlast the run. Slots that it still holds at its end are
+/// free again.</remarks>
+internal sealed class RunSemaphore(int count, int most) : SemaphoreSlim(count, most)
 {
-    private static readonly ConditionalWeakTable<SemaphoreSlim, Origin> Origins = [];
-    private static readonly ConditionalWeakTable<Run, ConditionalWeakTable<SemaphoreSlim, SemaphoreSlim>> Models = [];
+    private static readonly ConditionalWeakTable<SemaphoreSlim, object> InitialCounts = [];
+    private static readonly ConditionalWeakTable<Run, ConditionalWeakTable<SemaphoreSlim, RunSemaphore>> Copies = [];
 
-    /// <param name="Runtime">The runtime in which the semaphore is its own model.</param>
-    private sealed record Origin(int Count, ICoyoteRuntime? Runtime);
+    private readonly List<TaskCompletionSource<bool>> _queue = [];
+    private int _blocked;
 
     public static SemaphoreSlim Create(int count, int most)
     {
-        var made = CoyoteSemaphore.Create(count, most);
-        Origins.Add(made, new(count, RuntimeProvider.Current));
-        if (Run.Current is { } run) KeepSignals(run, made, made, count);
+        var made = Control.FullRun is null ? FallbackSemaphores.Create(count, most) : new(count, most);
+        InitialCounts.Add(made, count);
         return made;
     }
 
-    /// <summary>Returns what to pass to Coyote, or null if the caller must use the real semaphore.</summary>
-    public static SemaphoreSlim? Of(SemaphoreSlim real)
+    public static RunSemaphore? Of(SemaphoreSlim real) =>
+        Control.FullRun is { } run ? Copies.GetOrCreateValue(run).GetOrAdd(real, Copy, run) : null;
+
+    public bool Take(int timeout, CancellationToken token)
     {
-        var origin = Origins.GetValue(real, static real => new(real.CurrentCount, null));
-        if (origin.Runtime == RuntimeProvider.Current) return real;
-        if (Control.FullRun is not { } run)
-            return real.GetType().DeclaringType == typeof(CoyoteSemaphore) && origin.Runtime is not null ? null : real;
-        return Models.GetOrCreateValue(run).GetValue(real, _ =>
+        if (TryTake()) return true;
+        if (timeout == 0) return false;
+        using var deadline = new Deadline(timeout);
+        if (_queue.Count > 0) return AwaitTurn(Enqueue(), deadline, token);
+        _blocked++;
+        try
         {
-            var model = CoyoteSemaphore.Create(Math.Max(origin.Count, real.CurrentCount), MostOf(real));
-            KeepSignals(run, real, model, origin.Count);
-            return model;
-        });
+            return deadline.Await(() => CurrentCount > 0, token) && Wait(0, CancellationToken.None);
+        }
+        finally
+        {
+            _blocked--;
+        }
     }
 
-    private static void KeepSignals(Run run, SemaphoreSlim real, SemaphoreSlim model, int initial)
+    public Task<bool> TakeAsync(int timeout, CancellationToken token)
     {
-        var atStart = model.CurrentCount;
+        if (TryTake()) return Task.FromResult(true);
+        if (timeout == 0) return Task.FromResult(false);
+        var waiter = Enqueue();
+        if (timeout == Timeout.Infinite && !token.CanBeCanceled) return Internals.Adopt(waiter.Task);
+        var (deadline, taken) = (new Deadline(timeout), new TaskCompletionSource<bool>());
+        CoyoteTask.Run(() => taken.SetFromTask(Control.OrCancelled(() =>
+        {
+            using (deadline) return Task.FromResult(AwaitTurn(waiter, deadline, token));
+        })), CancellationToken.None);
+        return Internals.Adopt(taken.Task);
+    }
+
+    public int Give(int slots)
+    {
+        // Threads that unwind do so all at once.
+        if (!Internals.IsRunning(RuntimeProvider.Current)) return CurrentCount;
+        var before = Release(slots);
+        var served = _queue[..Math.Clamp(CurrentCount - _blocked, 0, _queue.Count)];
+        _queue.RemoveRange(0, served.Count);
+        foreach (var _ in served) Wait(0);
+
+        // Tasks may switch from here on.
+        foreach (var waiter in served) waiter.SetResult(true);
+        return before;
+    }
+
+    private bool TryTake()
+    {
+        if (Control.SwitchesAtLocks) Operation.ScheduleNext();
+        return Wait(0);
+    }
+
+    private TaskCompletionSource<bool> Enqueue()
+    {
+        _queue.Add(new(TaskCreationOptions.RunContinuationsAsynchronously));
+        return _queue[^1];
+    }
+
+    /// <summary>Until the waiter has left the queue, a slot wins against its token and its timeout.</summary>
+    private bool AwaitTurn(TaskCompletionSource<bool> waiter, Deadline deadline, CancellationToken token)
+    {
+        Internals.PauseUntil(() => waiter.Task.IsCompleted || deadline.HasPassed || token.IsCancellationRequested);
+        if (!_queue.Remove(waiter)) return true;
+        token.ThrowIfCancellationRequested();
+        return false;
+    }
+
+    private static RunSemaphore Copy(SemaphoreSlim real, Run run)
+    {
+        var initial = (int)InitialCounts.GetOrAdd(real, real.CurrentCount);
+        var atStart = Math.Max(initial, real.CurrentCount);
+        var copy = new RunSemaphore(atStart, MostOf(real));
         run.Ended += () =>
         {
-            var added = Math.Max(initial, CoyoteSemaphore.get_CurrentCount(model)) - atStart;
+            var added = Math.Max(initial, copy.CurrentCount) - atStart;
             try
             {
                 if (added > 0) real.Release(added);
@@ -55,6 +111,7 @@ internal static class RunSemaphore
                 // Nobody needs the signals, or a test that runs in parallel has sent them too.
             }
         };
+        return copy;
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_maxCount")]

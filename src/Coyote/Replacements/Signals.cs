@@ -20,7 +20,7 @@ internal static class Signals
         Wait(self, Ms(timeout), token);
 
     public static bool Wait(this ManualResetEventSlim self, int timeout, CancellationToken token) =>
-        Control.Controls("System.Threading.ManualResetEventSlim.Wait")
+        Control.Controls("System.Threading.ManualResetEventSlim.Wait") && timeout >= Timeout.Infinite
             ? self.Wait(0, token) || AwaitSignal(() => self.IsSet, timeout, token)
             : self.Wait(timeout, token);
 
@@ -36,7 +36,7 @@ internal static class Signals
         Wait(self, Ms(timeout), token);
 
     public static bool Wait(this CountdownEvent self, int timeout, CancellationToken token) =>
-        Control.Controls("System.Threading.CountdownEvent.Wait")
+        Control.Controls("System.Threading.CountdownEvent.Wait") && timeout >= Timeout.Infinite
             ? self.Wait(0, token) || AwaitSignal(() => self.IsSet, timeout, token)
             : self.Wait(timeout, token);
 

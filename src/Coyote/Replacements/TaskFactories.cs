@@ -40,6 +40,15 @@ internal static class TaskFactories
 
     public static TaskContinuationOptions get_ContinuationOptions(this TaskFactory self) => self.ContinuationOptions;
 
+    public static TaskScheduler? get_Scheduler<T>(this TaskFactory<T> self) => self.Scheduler;
+
+    public static CancellationToken get_CancellationToken<T>(this TaskFactory<T> self) => self.CancellationToken;
+
+    public static TaskCreationOptions get_CreationOptions<T>(this TaskFactory<T> self) => self.CreationOptions;
+
+    public static TaskContinuationOptions get_ContinuationOptions<T>(this TaskFactory<T> self) =>
+        self.ContinuationOptions;
+
     public static Task StartNew(this TaskFactory self, Action body, Starting how) =>
         how.Start(self, (token, options, scheduler) => self.StartNew(body, token, options, scheduler));
 
@@ -60,4 +69,13 @@ internal static class TaskFactories
 
     private static TaskFactory Untyped<T>(TaskFactory<T> self) =>
         new(self.CancellationToken, self.CreationOptions, self.ContinuationOptions, self.Scheduler);
+}
+
+[Replaces(typeof(Task<>))]
+internal static class TypedTaskFactories
+{
+    /// <inheritdoc cref="Tasks.get_Factory"/>
+    public static TaskFactory<T> get_Factory<T>() => Run.Current is { ForeignCalls: not null }
+        ? Task<T>.Factory
+        : Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task<T>.Factory;
 }

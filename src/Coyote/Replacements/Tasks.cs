@@ -30,7 +30,8 @@ internal static class Tasks
         ? AllOf(CoyoteTask.WhenAll(all.Select(OffPool)), all)
         : CoyoteTask.WhenAll(tasks);
 
-    public static Task<Task> WhenAny(Task task1, Task task2) => WhenAny(new[] { task1, task2 });
+    public static Task<Task> WhenAny(Task task1, Task task2) =>
+        task1 is null || task2 is null ? Task.WhenAny(task1!, task2!) : WhenAny(new[] { task1, task2 });
 
     public static Task<Task> WhenAny(ReadOnlySpan<Task> tasks) => WhenAny(tasks.ToArray());
 
@@ -39,7 +40,8 @@ internal static class Tasks
     public static Task<Task> WhenAny(Task[] tasks) =>
         AnyOf(NeedsOwnWait(tasks) ? First(tasks) : CoyoteTask.WhenAny(tasks), tasks);
 
-    public static Task<Task<T>> WhenAny<T>(Task<T> task1, Task<T> task2) => WhenAny(new[] { task1, task2 });
+    public static Task<Task<T>> WhenAny<T>(Task<T> task1, Task<T> task2) =>
+        task1 is null || task2 is null ? Task.WhenAny(task1!, task2!) : WhenAny(new[] { task1, task2 });
 
     public static Task<Task<T>> WhenAny<T>(ReadOnlySpan<Task<T>> tasks) => WhenAny(tasks.ToArray());
 
@@ -65,12 +67,13 @@ internal static class Tasks
     public static Task Run(Func<Task> function) => Run(function, default);
 
     public static Task Run(Func<Task> function, CancellationToken cancellation) =>
-        CoyoteTask.Run(IsOn && function is not null ? () => OffPool(function()) : function, cancellation);
+        CoyoteTask.Run(IsOn && function is not null ? () => OffPool(OrCancelled<bool>(function)) : function,
+            cancellation);
 
     public static Task<T> Run<T>(Func<Task<T>> function) => Run(function, default);
 
     public static Task<T> Run<T>(Func<Task<T>> function, CancellationToken cancellation) =>
-        CoyoteTask.Run(IsOn && function is not null ? () => OffPool(function()) : function, cancellation);
+        CoyoteTask.Run(IsOn && function is not null ? () => OffPool(OrCancelled(function)) : function, cancellation);
 
     /// <summary>Invalid arguments go to the original method, which throws the right exception.</summary>
     internal static bool AreValid(Task[] tasks) => tasks is not null && tasks.All(task => task is not null);
@@ -106,7 +109,10 @@ internal static class Tasks
 
     private static IAsyncEnumerable<TTask> InOrderOfCompletion<TTask>(TTask[] tasks) where TTask : Task
     {
-        var completed = new ControlledChannel<TTask>(Channel.CreateUnbounded<TTask>());
+        var completed = new ControlledChannel<TTask>(Channel.CreateUnbounded<TTask>())
+        {
+            Cancellation = token => new TaskCanceledException(null, null, token),
+        };
         var left = tasks.Length;
         if (left == 0) completed.Writer.Complete();
         foreach (var task in tasks) WhenDone(task, () => Add(task));

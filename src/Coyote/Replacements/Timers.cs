@@ -58,6 +58,14 @@ internal static class Timers
     /// <summary>Coyote would report the original call.</summary>
     public static void Dispose(this Timer self) => self.Dispose();
 
+    public static bool Dispose(this Timer self, WaitHandle done)
+    {
+        if (done is not EventWaitHandle signal || VirtualOf(self) is not { IsDisposed: false } timer)
+            return self.Dispose(done);
+        Control.WhenDone(timer.DisposeAsync().AsTask(), () => EventWaits.Set(signal));
+        return true;
+    }
+
     public static ValueTask DisposeAsync(this Timer self) => DisposeAsync((IAsyncDisposable)self);
 
     public static ValueTask DisposeAsync(this IAsyncDisposable self) =>
@@ -75,6 +83,11 @@ internal static class Timers
             if (isVirtual) Change(timer, dueTime, period);
         return timer;
     }
+
+    /// <summary>Lets runs set a timer that .NET has made. Returns false if the caller's run has set it already.
+    /// </summary>
+    internal static bool Adopt(ITimer real, Action callback) =>
+        Callbacks.TryAdd(real, callback) || !Virtual.TryGetValue(real, out var timer) || timer.Clock != Clock.Current;
 
     /// <summary>A timer belongs to the run that has set it last.</summary>
     private static VirtualTimer? VirtualOf(ITimer real)
@@ -115,7 +128,8 @@ internal static class PeriodicTimers
     public static PeriodicTimer New(TimeSpan period, TimeProvider clock)
     {
         if (Clock.Use() is null) return new(period, clock);
-        var timer = new PeriodicTimer(period, Control.TimersOf(clock, "System.Threading.PeriodicTimer..ctor"));
+        clock = Control.TimersOf(clock, "System.Threading.PeriodicTimer..ctor");
+        var timer = new PeriodicTimer(period, clock);
         Controlled.Add(timer, clock);
 
         // Its finalizer would resume a task of a run that is over.
@@ -125,7 +139,8 @@ internal static class PeriodicTimers
 
     public static ValueTask<bool> WaitForNextTickAsync(this PeriodicTimer self, CancellationToken cancellation)
     {
-        if (Clock.Current is null || !Controlled.TryGetValue(self, out _))
+        if (Clock.Current is null || !Controlled.TryGetValue(self, out var clock)
+            || (clock is Clock && clock != Clock.Current))
         {
             Control.ReportConcurrency("System.Threading.PeriodicTimer.WaitForNextTickAsync");
             return self.WaitForNextTickAsync(cancellation);
@@ -134,7 +149,8 @@ internal static class PeriodicTimers
         if (tick.IsCompleted) return new(tick);
 
         var copy = new TaskCompletionSource<bool>();
-        Control.WhenDone(tick, () => Control.WithoutInlining(() => copy.SetFromTask(tick)));
+        var complete = () => copy.SetFromTask(tick);
+        Control.WhenDone(tick, Run.Current!.IsFirstEdition ? () => Control.WithoutInlining(complete) : complete);
         Notes.Promises(copy.Task, "the next tick");
         return new(Control.Registered(Internals.Adopt(copy.Task), cancellation));
     }

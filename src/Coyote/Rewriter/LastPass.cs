@@ -64,9 +64,9 @@ internal sealed partial class LastPass(ModuleDefinition module, ReplacementTable
     private MethodReference Import(Type type, string name) => module.ImportReference(replacements.MethodOf(type, name));
 
     /// <summary>The members of these types that can block or start work have a replacement.</summary>
-    [GeneratedRegex(@"^System\.Threading\.(ManualResetEventSlim|ReaderWriterLockSlim|\w+Context)\.")]
+    [GeneratedRegex(@"^System\.(Timers|Threading\.(ManualResetEventSlim|ReaderWriterLockSlim|SpinLock|\w+Context))\b")]
     private static partial Regex Replaced();
 
-    [GeneratedRegex(@"^System\.(Diagnostics\.Process\.(Dispose|Refresh|Close)|Threading\.SpinLock(?!\.TryEnter))")]
+    [GeneratedRegex(@"^System\.Diagnostics\.Process\.(Dispose|Refresh|Close)")]
     private static partial Regex HarmlessInPackages();
 }

@@ -22,7 +22,10 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             if (ReplacementOf(instruction, call) is { } replacement) Replace(instruction, call, replacement);
             else if (isCall && UncontrolledCalls.ReporterOf(call) is { } reporter) Report(instruction, call, reporter);
             else if (isCall && AwaitsOnlyItsArgument(call)) Adopt(instruction, call);
-            else if (isCall && AwaitedDelegateOf(call) is { } awaited) Block(instruction, call, awaited);
+            else if (isCall && AwaitedDelegateOf(call) is { } awaited)
+                Wrap(instruction, call, awaited, typeof(Assertions), nameof(Assertions.Blocking));
+            else if (isCall && call is { Name: "FromAsync", DeclaringType.Namespace: "System.Threading.Tasks" })
+                Wrap(instruction, call, call.Parameters[0], typeof(AsyncResults), nameof(AsyncResults.Checking));
             else if (isCall && IsValueTask(call.ReturnType) && !IsCoyotesBuilder(call)) CheckResult(instruction, call);
         }
         if (_changed) body.OptimizeMacros();
@@ -96,16 +99,15 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
         : null;
 
     /// <summary>Moves the later arguments into variables, to get at the delegate below them.</summary>
-    private void Block(Instruction instruction, MethodReference call, ParameterDefinition awaited)
+    private void Wrap(Instruction instruction, MethodReference call, ParameterDefinition awaited, Type type, string by)
     {
         BeginChange();
         var later = call.Parameters.Skip(awaited.Index + 1)
             .Select(parameter => body.AddVariable(parameter.ParameterType.WithArgumentsOf(call))).ToList();
-        var block = _module.ImportReference(replacements.MethodOf(typeof(Assertions), nameof(Assertions.Blocking)));
         body.Prepend(instruction,
         [
             .. later.Select(argument => Instruction.Create(OpCodes.Stloc, argument)).Reverse(),
-            Instruction.Create(OpCodes.Call, block),
+            Instruction.Create(OpCodes.Call, _module.ImportReference(replacements.MethodOf(type, by))),
             Instruction.Create(OpCodes.Castclass, awaited.ParameterType.WithArgumentsOf(call)),
             .. later.Select(argument => Instruction.Create(OpCodes.Ldloc, argument)),
         ]);

@@ -43,7 +43,7 @@ internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, b
     {
         Instruction[] watch =
             [.. Copy(), Create(OpCodes.Ldc_I4, isPackage ? 1 : 0), CallTo(typeof(Faults), nameof(Faults.Watch))];
-        return call.DeclaringType.Name.Contains("MethodBuilder") && HasOwnAwaiter()
+        return call.Name == ".ctor" || (call.DeclaringType.Name.Contains("MethodBuilder") && HasOwnAwaiter())
             ? [.. watch, .. Copy(), CallTo(typeof(Control), nameof(Control.TrustIfAllIsControlled))]
             : watch;
 

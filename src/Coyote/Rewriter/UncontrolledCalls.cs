@@ -18,7 +18,7 @@ internal static class UncontrolledCalls
     {
         // Only the constructor of a subclass has no replacement.
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
-        // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
+        // Coyote's versions use one task, so they never race. Only those for an OrderablePartitioner remain.
         ("System.Threading.Tasks.Parallel", "ForEach") => true,
         ("System.Collections.Concurrent.BlockingCollection", var name) =>
             name.EndsWith("Any", StringComparison.Ordinal),

@@ -26,6 +26,10 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
 
     public static Clock? Current => Run.Current?.Clock;
 
+    /// <summary>Whether the caller is the operation that moves a clock.</summary>
+    [field: ThreadStatic]
+    public static bool IsCaller { get; private set; }
+
     public Pace Pace => pace;
 
     public Stalls Stalls => stalls;
@@ -108,6 +112,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
         OperationId = (ulong)NextIdOf(runtime);
         Spawn(() =>
         {
+            IsCaller = true;
             while (true)
             {
                 if (ExploredThread.Current is { } thread) Announce(thread.Execution);
@@ -181,7 +186,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
     private void Spawn(Action action)
     {
         SchedulingPoint.Suppress();
-        Schedule(runtime, action);
+        using (ExecutionContext.SuppressFlow()) Schedule(runtime, action);
         SchedulingPoint.Resume();
     }
 }

@@ -19,7 +19,7 @@ internal sealed class Deadline : IDisposable
 
     /// <summary>Whether a call can end early, which Coyote's version of it would ignore.</summary>
     public static bool Applies(int milliseconds, CancellationToken cancellation = default) =>
-        (milliseconds >= 0 || cancellation.CanBeCanceled) && Clock.Use() is not null;
+        (milliseconds != Timeout.Infinite || cancellation.CanBeCanceled) && Clock.Use() is not null;
 
     public static int Ms(TimeSpan timeout) => (long)timeout.TotalMilliseconds is >= -1 and <= int.MaxValue and var ms
         ? (int)ms

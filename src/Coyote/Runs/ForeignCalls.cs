@@ -37,9 +37,9 @@ internal sealed class ForeignCalls
         if (task is not { IsCompleted: false } || Run.Current is not { ForeignCalls: { } calls } run) return;
         if (!IsTaskUncontrolled(run.Runtime, task)) return;
 
-        // These tasks don't show what they wait for, which is the caller's tasks, or the work that has just begun.
-        if (name.StartsWith($"{Factory}.ContinueWhen", StringComparison.Ordinal)
-            || (name == $"{Factory}.FromAsync" && calls.HasWork())) calls.ControlAllWork();
+        // These tasks don't show what they wait for, which is the caller's tasks, or what AsyncResults has checked.
+        if (name is $"{Factory}.ContinueWhenAll" or $"{Factory}.ContinueWhenAny" or $"{Factory}.FromAsync")
+            calls.ControlAllWork();
         else if (!calls.TryControl(task, name, () => task.IsCompleted)) return;
         Adopt(task);
     }

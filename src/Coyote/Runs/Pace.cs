@@ -33,6 +33,8 @@ internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
     /// <summary>Whether a task that had to wait much longer for its turn could miss a timeout.</summary>
     public bool NeedsFairness => _hasLongLoop || !Spins.IsEmpty || _effort > FirstPatience / 2;
 
+    public long Reads => _reads;
+
     public void Spend(int effort) => (_effort, _hasLongLoop) = (_effort + effort, _hasLongLoop || effort == OfLongLoop);
 
     public void Read()

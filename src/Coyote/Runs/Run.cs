@@ -63,6 +63,9 @@ internal sealed class Run
     /// <summary>Whether each switch looks for <see cref="RealLocks"/>, and not only one at an access.</summary>
     public bool ExpectsRealLocks { get; set; }
 
+    /// <summary>How many steps may have changed what a <c>SpinUntil</c> waits for.</summary>
+    public int Work { get; set; }
+
     public Story Story { get; }
 
     /// <summary>Null unless the run belongs to an exhaustive search.</summary>
@@ -123,6 +126,7 @@ internal sealed class Run
     {
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
         ForeignCalls?.PassOnOtherWork();
+        if (Replacements.SpinWaits.CallerWorks) Work++;
         Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
         var next = Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current)
             ?? Strategy?.Choose(enabled, current, Site, _access, Clock?.Pace.NeedsFairness == true);

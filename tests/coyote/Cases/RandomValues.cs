@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace Cases;
 
 public class RandomValues
@@ -36,7 +38,8 @@ public class RandomValues
     {
         List<object> drawn = [];
         CoyoteTest.Run(() => drawn.AddRange(Guid.NewGuid(), Guid.CreateVersion7(), Random.Shared.NextDouble(),
-            new Random().NextInt64(), Static.NextDouble()), runs: 8, configure);
+            new Random().NextInt64(), Static.NextDouble(), RandomNumberGenerator.GetInt32(int.MaxValue)),
+            runs: 8, configure);
         return drawn;
     }
 }

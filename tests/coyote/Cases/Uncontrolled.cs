@@ -10,7 +10,6 @@ public class Uncontrolled
     {
         using var madeOutside = new PeriodicTimer(Hour);
         Fails("PeriodicTimer.WaitForNextTickAsync", async () => await madeOutside.WaitForNextTickAsync());
-        Fails("System.Timers.Timer", () => Task.FromResult(new System.Timers.Timer(Hour)));
     }
 
     [Fact]
@@ -53,6 +52,6 @@ public class Uncontrolled
 
     private static class Statics
     {
-        public static readonly Mutex Mutex = new();
+        public static readonly Mutex Mutex = new(false, null, out _);
     }
 }

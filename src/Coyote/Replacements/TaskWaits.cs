@@ -20,7 +20,8 @@ internal static class TaskWaits
         Wait(self, Ms(timeout), cancellation);
 
     public static bool Wait(this Task self, int timeout, CancellationToken cancellation) =>
-        !TimesOut([self], needsAll: true, timeout, cancellation) && Theirs.Tasks.Task.Wait(self, timeout, cancellation);
+        !TimesOut([self], needsAll: true, timeout, timeout == 0 ? default : cancellation)
+        && Theirs.Tasks.Task.Wait(self, timeout, cancellation);
 
     public static void WaitAll(ReadOnlySpan<Task> tasks) => WaitAll(tasks.ToArray());
 
@@ -46,8 +47,9 @@ internal static class TaskWaits
     public static bool WaitAll(Task[] tasks, TimeSpan timeout) => WaitAll(tasks, Ms(timeout), default);
 
     public static bool WaitAll(Task[] tasks, int timeout, CancellationToken cancellation) =>
-        !TimesOut(tasks, needsAll: true, timeout, cancellation)
-        && Theirs.Tasks.Task.WaitAll(tasks, timeout, cancellation);
+        !Tasks.AreValid(tasks) ? Task.WaitAll(tasks, timeout, cancellation)
+        : !TimesOut(tasks, needsAll: true, timeout, cancellation)
+            && Theirs.Tasks.Task.WaitAll(tasks, timeout, cancellation);
 
     public static int WaitAny(Task[] tasks) => WaitAny(tasks, -1, default);
 
@@ -58,9 +60,9 @@ internal static class TaskWaits
     public static int WaitAny(Task[] tasks, TimeSpan timeout) => WaitAny(tasks, Ms(timeout), default);
 
     public static int WaitAny(Task[] tasks, int timeout, CancellationToken cancellation) =>
-        TimesOut(tasks, needsAll: false, timeout, cancellation)
-            ? -1
-            : Theirs.Tasks.Task.WaitAny(tasks, timeout, cancellation);
+        tasks is [] || !Tasks.AreValid(tasks) ? Task.WaitAny(tasks, timeout, cancellation)
+        : TimesOut(tasks, needsAll: false, timeout, cancellation) ? -1
+        : Theirs.Tasks.Task.WaitAny(tasks, timeout, cancellation);
 
     private static bool TimesOut(Task[] tasks, bool needsAll, int timeout, CancellationToken cancellation)
     {
@@ -71,33 +73,4 @@ internal static class TaskWaits
             () => tasks.Count(task => task.IsCompleted) >= (needsAll ? tasks.Length : 1),
             timeout, cancellation: cancellation);
     }
-}
-
-[Replaces(typeof(Thread))]
-internal static class ThreadWaits
-{
-    public static void Sleep(TimeSpan timeout) => Sleep(Ms(timeout));
-
-    public static void Sleep(int timeout)
-    {
-        Notes.Wants("Thread.Sleep");
-        if (Clock.Use() is null) Theirs.Thread.Sleep(timeout);
-        else Await(() => false, timeout, Purpose.Delay);
-    }
-
-    public static bool Join(this Thread self, TimeSpan timeout) => Join(self, Ms(timeout));
-
-    public static bool Join(this Thread self, int timeout) =>
-        Applies(timeout) && Internals.OperationOn(RuntimeProvider.Current, self) is { } operation
-            ? Await(() => Internals.HasEnded(operation), timeout)
-            : Theirs.Thread.Join(self, timeout);
-}
-
-[Replaces(typeof(SpinWait))]
-internal static class SpinWaits
-{
-    public static bool SpinUntil(Func<bool> condition, TimeSpan timeout) => SpinUntil(condition, Ms(timeout));
-
-    public static bool SpinUntil(Func<bool> condition, int timeout) =>
-        Applies(timeout) ? Await(condition, timeout) : Theirs.SpinWait.SpinUntil(condition, timeout);
 }

@@ -1,0 +1,88 @@
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Pairs of <c>Begin</c> and <c>End</c> methods. The task of <c>FromAsync</c> doesn't show what it waits for,
+/// so its <see cref="IAsyncResult"/> is checked instead.</summary>
+[Replaces(typeof(TaskToAsyncResult))]
+internal static class AsyncResults
+{
+    private const string Name = "System.Threading.Tasks.TaskFactory.FromAsync";
+
+    /// <summary>The original calls back on the thread pool.</summary>
+    public static IAsyncResult Begin(Task task, AsyncCallback? callback, object? state)
+    {
+        Control.FullRun?.ForeignCalls!.ControlAllWork();
+        return TaskToAsyncResult.Begin(task, callback, state);
+    }
+
+    public static void End(IAsyncResult result) => CoyoteTask.GetAwaiter(TaskToAsyncResult.Unwrap(result)).GetResult();
+
+    public static T End<T>(IAsyncResult result)
+    {
+        End(result);
+        return TaskToAsyncResult.End<T>(result);
+    }
+
+    public static Task FromAsync(this TaskFactory self, IAsyncResult result, Action<IAsyncResult> end) =>
+        Waiting(result, end, () => self.FromAsync(result, end), Unwrappings.Unwrap);
+
+    public static Task<T> FromAsync<T>(this TaskFactory self, IAsyncResult result, Func<IAsyncResult, T> end) =>
+        Waiting(result, end, () => self.FromAsync(result, end), Unwrappings.Unwrap);
+
+    public static Task<T> FromAsync<T>(this TaskFactory<T> self, IAsyncResult result, Func<IAsyncResult, T> end) =>
+        Waiting(result, end, () => self.FromAsync(result, end), Unwrappings.Unwrap);
+
+    /// <summary>The other overloads of <c>FromAsync</c> get their first argument through this.</summary>
+    internal static object? Checking(object? begin)
+    {
+        if (Control.FullRun is not { } run) return begin;
+        if (begin is IAsyncResult { IsCompleted: false }) Control.ReportConcurrency(Name);
+        if (begin is not Delegate) return begin;
+        run.ForeignCalls!.ControlAllWork();
+        var checker = typeof(Checker<,,>).MakeGenericType(begin.GetType().GenericTypeArguments[..3]);
+        return Delegate.CreateDelegate(
+            begin.GetType(), Activator.CreateInstance(checker, begin)!, nameof(Checker<,,>.Begin));
+    }
+
+    /// <summary>The original ends a result inline once it has completed.</summary>
+    private static TTask Waiting<TTask>(
+        IAsyncResult? result, Delegate? end, Func<TTask> original, Func<Task<TTask>, TTask> unwrap)
+    {
+        if (result is not { IsCompleted: false } || end is null || Control.FullRun is null) return original();
+        Check(result);
+        return unwrap(CoyoteTask.Run(() =>
+        {
+            EventWaits.WaitOne(result.AsyncWaitHandle);
+            return original();
+        }));
+    }
+
+    private static IAsyncResult Check(IAsyncResult result)
+    {
+        if (result is null || ForeignCalls.IsRewritten(result)) return result!;
+        var wrapsTask = result.GetType().DeclaringType == typeof(TaskToAsyncResult);
+        if ((wrapsTask ? TaskToAsyncResult.Unwrap(result) : result) is Task task)
+        {
+            ForeignCalls.Returned(task, $"{Name}'s Begin method");
+            ExceptionProvider.ThrowIfReturnedTaskNotControlled(task, Name);
+        }
+        else if (!result.CompletedSynchronously) Control.ReportConcurrency(Name);
+        return result;
+    }
+
+    private sealed class Checker<T1, T2, T3>(Delegate begin)
+    {
+        public IAsyncResult Begin(T1 a, T2 b) => Check(((Func<T1, T2, IAsyncResult>)begin)(a, b));
+
+        public IAsyncResult Begin(T1 a, T2 b, T3 c) => Check(((Func<T1, T2, T3, IAsyncResult>)begin)(a, b, c));
+
+        public IAsyncResult Begin(T1 a, T2 b, T3 c, object state) =>
+            Check(((Func<T1, T2, T3, object, IAsyncResult>)begin)(a, b, c, state));
+
+        public IAsyncResult Begin(T1 a, T2 b, T3 c, AsyncCallback done, object state) =>
+            Check(((Func<T1, T2, T3, AsyncCallback, object, IAsyncResult>)begin)(a, b, c, done, state));
+    }
+}

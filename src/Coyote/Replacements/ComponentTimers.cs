@@ -1,0 +1,72 @@
+using System.Runtime.CompilerServices;
+using Component = System.Timers.Timer;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>The original keeps all its state. Only the <see cref="Timer"/> inside it is set on the run's clock.
+/// </summary>
+[Replaces(typeof(Component))]
+internal static class ComponentTimers
+{
+    private const string Name = "System.Timers.Timer";
+
+    public static void Start(this Component self) => set_Enabled(self, true);
+
+    public static void set_Enabled(this Component self, bool value) => Change(self, () => self.Enabled = value);
+
+    public static void set_AutoReset(this Component self, bool value) => Change(self, () => self.AutoReset = value);
+
+    public static void EndInit(this Component self) => Change(self, self.EndInit);
+
+    public static void set_Interval(this Component self, double value)
+    {
+        if (value is > 0 and <= int.MaxValue && Control.Controls(Name))
+        {
+            IntervalOf(self) = value;
+            Set(self, restarts: true);
+        }
+        else self.Interval = value;
+    }
+
+    /// <summary>The original sets the real timer, so it is shown an interval that doesn't end in the meantime.
+    /// </summary>
+    private static void Change(Component self, Action change)
+    {
+        if (!Control.Controls(Name))
+        {
+            change();
+            return;
+        }
+        var (interval, before) = (self.Interval, (self.Enabled, self.AutoReset));
+        IntervalOf(self) = int.MaxValue;
+        try
+        {
+            change();
+        }
+        finally
+        {
+            IntervalOf(self) = interval;
+        }
+        if (self.Enabled || self.AutoReset != before.AutoReset) Set(self, (self.Enabled, self.AutoReset) != before);
+    }
+
+    private static void Set(Component self, bool restarts)
+    {
+        if (TimerOf(self) is not { } timer) return;
+        var (cookie, due) = (CookieOf(self), (int)Math.Ceiling(self.Interval));
+        if (Timers.Adopt(timer, () => MyTimerCallback(self, cookie)) || restarts)
+            Timers.Change(timer, due, self.AutoReset ? due : Timeout.Infinite);
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_interval")]
+    private static extern ref double IntervalOf(Component timer);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_timer")]
+    private static extern ref Timer? TimerOf(Component timer);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_cookie")]
+    private static extern ref object? CookieOf(Component timer);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void MyTimerCallback(Component timer, object? cookie);
+}

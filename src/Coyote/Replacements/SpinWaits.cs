@@ -1,0 +1,49 @@
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.Deadline;
+using Theirs = Microsoft.Coyote.Rewriting.Types.Threading.SpinWait;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Coyote would evaluate the condition inside its scheduler, where it can't take a lock or a step. Here the
+/// caller does, and tries again once another task has done something or the clock has moved.</summary>
+[Replaces(typeof(SpinWait))]
+internal static class SpinWaits
+{
+    [ThreadStatic] private static bool _isSpinning;
+
+    /// <summary>Whether the caller's steps count, which is not so for the clock's and those of another spin.</summary>
+    internal static bool CallerWorks => !_isSpinning && !Clock.IsCaller;
+
+    public static void SpinUntil(Func<bool> condition) => SpinUntil(condition, Timeout.Infinite);
+
+    public static bool SpinUntil(Func<bool> condition, TimeSpan timeout) => SpinUntil(condition, Ms(timeout));
+
+    public static bool SpinUntil(Func<bool> condition, int timeout)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        if (Control.FullRun is not { Clock: { } clock } run)
+            return Applies(timeout) ? Await(condition, timeout) : Theirs.SpinUntil(condition, timeout);
+        using var deadline = new Deadline(timeout);
+        run.Work++;
+        _isSpinning = true;
+        try
+        {
+            for (var tickMs = 1.0; ;)
+            {
+                var (before, reads, isLast) = ((run.Work, clock.Now), clock.Pace.Reads, deadline.HasPassed);
+                if (condition()) return true;
+                if (isLast) return false;
+                Notes.Wants("the condition of SpinUntil");
+
+                // A condition that reads the clock needs a timer, whose period grows so that a long wait is cheap.
+                using var tick = new Deadline(clock.Pace.Reads == reads ? Timeout.Infinite : (int)tickMs);
+                Internals.PauseUntil(() => CallerWorks || (run.Work, clock.Now) != before);
+                if (tick.HasPassed) tickMs *= 1.05;
+            }
+        }
+        finally
+        {
+            _isSpinning = false;
+        }
+    }
+}

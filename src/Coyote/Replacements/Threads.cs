@@ -1,0 +1,89 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.Deadline;
+using Theirs = Microsoft.Coyote.Rewriting.Types.Threading.Thread;
+
+namespace Reference.Coyote.Replacements;
+
+[Replaces(typeof(Thread))]
+internal static class Threads
+{
+    /// <summary>Coyote knows its threads by their real names, so it would lose one that is renamed.</summary>
+    private static readonly ConditionalWeakTable<Thread, string?> Names = [];
+
+    private static readonly ConditionalWeakTable<Thread, object?> MadeByTest = [];
+
+    public static Thread New(ThreadStart body) => New(body, 0);
+
+    public static Thread New(ParameterizedThreadStart body) => New(body, 0);
+
+    /// <summary>Outside a run, Coyote's version ignores the size of the stack.</summary>
+    public static Thread New(ThreadStart body, int stackSize) =>
+        Control.IsOn ? Own(Theirs.Create(body, stackSize)) : new(body, stackSize);
+
+    public static Thread New(ParameterizedThreadStart body, int stackSize) =>
+        Control.IsOn ? Own(Theirs.Create(body, stackSize)) : new(body, stackSize);
+
+    public static void UnsafeStart(this Thread self)
+    {
+        using (ExecutionContext.SuppressFlow()) Theirs.Start(self);
+    }
+
+    public static void UnsafeStart(this Thread self, object? state)
+    {
+        using (ExecutionContext.SuppressFlow()) Theirs.Start(self, state);
+    }
+
+    public static void set_Name(this Thread self, string? name)
+    {
+        if (OperationOn(self) is null) self.Name = name;
+        else Names.AddOrUpdate(self, name);
+    }
+
+    public static string? get_Name(this Thread self) =>
+        Names.TryGetValue(self, out var name) || OperationOn(self) is not null ? name : self.Name;
+
+    public static bool get_IsThreadPoolThread(this Thread self) =>
+        Run.Current is { IsFirstEdition: false } && OperationOn(self) is not null
+            ? !MadeByTest.TryGetValue(self, out _)
+                && CurrentTask(null)?.CreationOptions.HasFlag(TaskCreationOptions.LongRunning) != true
+            : self.IsThreadPoolThread;
+
+    /// <summary>The real thread outlives its operation for an unknown time.</summary>
+    public static bool get_IsAlive(this Thread self) => !HasEnded(self) && self.IsAlive;
+
+    public static ThreadState get_ThreadState(this Thread self) =>
+        HasEnded(self) ? ThreadState.Stopped : self.ThreadState;
+
+    public static void Sleep(TimeSpan timeout) => Sleep(Ms(timeout));
+
+    public static void Sleep(int timeout)
+    {
+        Notes.Wants("Thread.Sleep");
+        if (Clock.Use() is null) Theirs.Sleep(timeout);
+        else Await(() => false, timeout, Purpose.Delay);
+    }
+
+    public static void Join(this Thread self) => Join(self, Timeout.Infinite);
+
+    public static bool Join(this Thread self, TimeSpan timeout) => Join(self, Ms(timeout));
+
+    public static bool Join(this Thread self, int timeout) =>
+        self.ThreadState.HasFlag(ThreadState.Unstarted) ? self.Join(timeout)
+        : Applies(timeout) && OperationOn(self) is not null ? Await(() => HasEnded(self), timeout)
+        : Theirs.Join(self, timeout);
+
+    private static Thread Own(Thread thread)
+    {
+        MadeByTest.Add(thread, null);
+        return thread;
+    }
+
+    private static bool HasEnded(Thread thread) => OperationOn(thread) is { } it && Internals.HasEnded(it);
+
+    private static object? OperationOn(Thread thread) => Internals.OperationOn(RuntimeProvider.Current, thread);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "get_InternalCurrent")]
+    private static extern Task? CurrentTask(Task? type);
+}

@@ -1,0 +1,109 @@
+using System.Diagnostics;
+
+namespace Cases;
+
+public class Threads
+{
+    private static readonly Mutex Static = new();
+
+    [Fact]
+    public Task A_Mutex_keeps_tasks_apart() => Excludes(() => Static.WaitOne(), Static.ReleaseMutex);
+
+    [Fact]
+    public Task A_SpinLock_keeps_tasks_apart()
+    {
+        var gate = new SpinLock();
+        return Excludes(() => { var isTaken = false; gate.Enter(ref isTaken); }, () => gate.Exit());
+    }
+
+    [Fact]
+    public void Tasks_switch_while_one_holds_a_SpinLock() => FailsInBothSearches("Assert.True", () =>
+    {
+        var gate = new SpinLock(enableThreadOwnerTracking: false);
+        return Twice(() =>
+        {
+            var isTaken = false;
+            gate.TryEnter(ref isTaken);
+            Assert.True(isTaken);
+            gate.Exit();
+        });
+    });
+
+    [Fact]
+    public Task The_condition_of_SpinUntil_may_take_a_lock()
+    {
+        var gate = new object();
+        return Excludes(() => SpinWait.SpinUntil(() => Monitor.TryEnter(gate)), () => Monitor.Exit(gate));
+    }
+
+    [Fact]
+    public Task SpinUntil_sees_volatile_writes_the_clock_and_its_timeout() => Passes(() =>
+    {
+        var (flag, watch) = (0, Stopwatch.StartNew());
+        _ = Task.Delay(1).ContinueWith(_ => flag = 1);
+        return Twice(() =>
+        {
+            SpinWait.SpinUntil(() => Volatile.Read(ref flag) == 1);
+            Assert.False(SpinWait.SpinUntil(() => flag == 2, 1));
+            SpinWait.SpinUntil(() => watch.ElapsedMilliseconds > 5);
+        });
+    });
+
+    [Fact]
+    public void Two_SpinUntil_calls_that_nobody_ends_are_a_deadlock() =>
+        FailsInBothSearches("Deadlock", () => Twice(() => SpinWait.SpinUntil(() => false)));
+
+    [Fact]
+    public Task A_thread_from_UnsafeStart_has_no_AsyncLocal_and_is_dead_after_Join() => Passes(() => Task.Run(() =>
+    {
+        var (local, seen) = (new AsyncLocal<int> { Value = 1 }, -1);
+        var thread = new Thread(() => seen = local.Value);
+        thread.UnsafeStart();
+        Assert.Equal((true, false, 0), (thread.Join(600_000), thread.IsAlive, seen));
+    }));
+
+    [Fact]
+    public Task IsThreadPoolThread_holds_for_a_task_unless_it_is_LongRunning() => Passes(async () =>
+    {
+        var isOnPool = () => Thread.CurrentThread.IsThreadPoolThread;
+        Assert.True(await Task.Run(isOnPool));
+        Assert.False(await Task.Factory.StartNew(isOnPool, TaskCreationOptions.LongRunning));
+    });
+
+    [Fact]
+    public void Monitor_TryEnter_can_fail_although_the_holder_touches_nothing() =>
+        FailsInBothSearches("Assert.True", () => Twice(() =>
+        {
+            Assert.True(Monitor.TryEnter(typeof(Threads)));
+            Monitor.Exit(typeof(Threads));
+        }));
+
+    [Fact]
+    public Task A_task_may_be_awaited_before_Start_or_RunSynchronously() => Passes(async () =>
+    {
+        var started = new Task<int>(() => TaskScheduler.Current == TaskScheduler.Default ? 1 : 0);
+        var inline = new Task<int>(() => 2);
+        var sum = Task.Run(async () => started.Result + await inline);
+        started.Start();
+        inline.RunSynchronously();
+        Assert.Equal(3, await sum);
+    });
+
+    private static async Task Excludes(Action enter, Action exit)
+    {
+        await Passes(Test);
+        Assert.True(CoyoteTest.Explore(Test).IsComplete);
+
+        async Task Test()
+        {
+            var count = 0;
+            await Twice(() =>
+            {
+                enter();
+                count++;
+                exit();
+            });
+            Assert.Equal(2, count);
+        }
+    }
+}
