@@ -1,50 +1,6 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Threading.Channels;
 
 namespace Reference.Schedules;
-
-/// <summary>What the tasks of a generated program share.</summary>
-internal sealed class Shared
-{
-    public readonly object Monitor = new();
-    public readonly Lock Lock = new();
-    public readonly SemaphoreSlim Mutex = new(1), Signal = new(0, 1);
-    public readonly TaskCompletionSource<int> Inline = new();
-    public readonly TaskCompletionSource<int> Posted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    public readonly CancellationTokenSource Cancellation = new();
-    public readonly Channel<int> Channel = System.Threading.Channels.Channel.CreateBounded<int>(1);
-    public readonly Channel<int> Unbounded = System.Threading.Channels.Channel.CreateUnbounded<int>();
-    public readonly ManualResetEventSlim Event = new();
-    public readonly AutoResetEvent Turn = new(false);
-    public readonly Semaphore Slots = new(0, 1);
-    public readonly Barrier Barrier = new(2);
-    public readonly CountdownEvent Countdown = new(1);
-    public readonly ReaderWriterLockSlim Readers = new();
-    public readonly BlockingCollection<int> Blocking = new(1);
-    public readonly ConcurrentQueue<int> Queue = new();
-    public readonly ConcurrentStack<int> Stack = new();
-    public readonly ConcurrentBag<int> Bag = [];
-    public readonly ConcurrentDictionary<int, int> Map = new();
-    public readonly List<int> Guarded = [];
-    public readonly int[] Array = new int[2];
-    public readonly Lazy<int> Lazy;
-    public ImmutableList<int> Immutable = [];
-    public int X, Y;
-    public bool IsPulsed;
-
-    public Shared() => Lazy = new(() => Interlocked.Increment(ref X));
-}
-
-/// <summary>An empty stream whose end waits for a task.</summary>
-internal sealed class GatedStream(Shared shared) : MemoryStream
-{
-    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
-    {
-        await shared.Inline.Task;
-        return 0;
-    }
-}
 
 /// <summary>One statement. It gets the number of its task, and returns what it has seen.</summary>
 internal sealed record Statement(
@@ -57,12 +13,13 @@ internal sealed record Statement(
     public bool IsLong { get; init; }
 }
 
-internal static class Statements
+internal static partial class Statements
 {
     private static readonly Statement
         ReadX = new("read X", (s, _) => s.X),
         ReadY = new("read Y", (s, _) => Volatile.Read(ref s.Y)),
         AddToX = new("X += n", (s, n) => Fenced(s.X += n)),
+        SetY = new("Y = n", (s, n) => Fenced(s.Y = n)),
         Cancel = new("Cancel", (s, _) => { s.Cancellation.Cancel(); return 0; }),
         Delay = Async("Delay 1 ms", async (s, _) => { await Task.Delay(1); return s.X; }),
         WakeAll = new("PulseAll", PulseAll),
@@ -85,6 +42,10 @@ internal static class Statements
             new("Increment Y", (s, _) => Interlocked.Increment(ref s.Y)),
             new("CompareExchange X", (s, n) => Interlocked.CompareExchange(ref s.X, n, 0)),
             new("Lazy", (s, _) => s.Lazy.Value),
+            new("EnsureInitialized", (s, n) =>
+                (int)LazyInitializer.EnsureInitialized(ref s.Initialized, ref s.InitializerLock, () => s.X + n)),
+            new("Exchange byte", (s, n) => Interlocked.Exchange(ref s.Small, (byte)n)),
+            new("NewGuid, Random", (s, _) => Guid.NewGuid().Version + Random.Shared.Next(1) + s.X),
             new("Thread X = n", OnThread),
             Async("Yield", async (_, _) => { await Task.Yield(); return 0; }),
             Async("Run X = n", (s, n) => Task.Run(() => Fenced(s.X = n))),
@@ -121,6 +82,7 @@ internal static class Statements
             new("Wait, X += n", (s, n) => { s.Mutex.Wait(); return Released(s, s.X += n); }),
             Async("WaitAsync 1 ms", async (s, _) => await s.Signal.WaitAsync(1) ? 1 : 0),
             Async("WaitAsync, X += n", async (s, n) => { await s.Mutex.WaitAsync(); return Released(s, s.X += n); }),
+            new("WaitAsync IsCompleted", (s, _) => s.Signal.WaitAsync().IsCompleted ? 1 : 0),
             new("Cancel, Release", (s, _) => { s.Cancellation.Cancel(); return s.Signal.Release(); }),
             Async("WaitAsync token", async (s, _) => { await s.Signal.WaitAsync(s.Cancellation.Token); return 1; },
                 Cancel),
@@ -136,6 +98,11 @@ internal static class Statements
             Async("await ValueTask", async (s, _) => await new ValueTask<int>(s.Inline.Task) + s.X, SetInline),
             Async("CopyToAsync", async (s, _) => { await new GatedStream(s).CopyToAsync(Stream.Null); return s.X; },
                 SetInline),
+            Async("HttpClient", SendAsync, SetInline),
+            Async("FromAsync", (s, _) => Task.Factory.FromAsync(
+                TaskToAsyncResult.Begin, TaskToAsyncResult.End<int>, (Task)s.Inline.Task, null), SetInline),
+            Async("WhenEach", FirstOfEach, SetBoth),
+            new("Task.WaitAny", (s, _) => Task.WaitAny(s.Inline.Task, s.Posted.Task)) { Release = SetInline },
             Async("ContinueWith", (s, _) => s.Posted.Task.ContinueWith(_ => s.X), SetPosted),
             Async("WhenAll", async (s, _) => (await Task.WhenAll(s.Inline.Task, s.Posted.Task))[1], SetBoth),
             Async("WhenAny", async (s, _) => await Task.WhenAny(s.Inline.Task, s.Posted.Task) == s.Inline.Task ? 1 : 0,
@@ -145,6 +112,7 @@ internal static class Statements
             Cancel, ReadY,
             new("IsCancellationRequested", (s, _) => s.Cancellation.IsCancellationRequested ? 1 : 0),
             new("Register", Register),
+            new("linked source", LinkAndDispose),
             Async("Run Cancel", async (s, _) => { await Task.Run(s.Cancellation.Cancel); return 0; }),
             Async("CancelAsync", async (s, _) => { await s.Cancellation.CancelAsync(); return 0; }),
             new("CancelAsync, read Y", (s, _) => s.Cancellation.CancelAsync().IsCompleted ? -1 : s.Y),
@@ -199,6 +167,7 @@ internal static class Statements
             new("WaitOne 1 ms", (s, _) => s.Turn.WaitOne(1) ? 1 : 0),
             new("WaitAny 0", (s, _) => WaitHandle.WaitAny([s.Turn, s.Slots], 0)),
             new("WaitAll 1 ms", (s, _) => WaitHandle.WaitAll([s.Turn, s.Slots], 1) ? 1 : 0),
+            Async("RegisterWait 1 ms", RegisterWait),
             new("SignalAndWait 1 ms", (s, _) => s.Barrier.SignalAndWait(1) ? 1 : 0),
         ],
         [
@@ -224,84 +193,39 @@ internal static class Statements
             new("Update", (s, n) => ImmutableInterlocked.Update(ref s.Immutable, list => list.Add(s.Y + n)) ? 1 : 0),
             new("immutable Count", (s, _) => s.Immutable.Count),
         ],
+        [
+            ReadX, SetY,
+            new("Mutex", (s, n) => UnderMutex(s, n, Timeout.Infinite)),
+            new("Mutex 0", (s, n) => UnderMutex(s, n, 0)),
+            new("SpinLock", (s, n) => UnderSpinLock(s, n, Timeout.Infinite)),
+            new("SpinLock 0", (s, n) => UnderSpinLock(s, n, 0)),
+            new("SpinUntil", (s, _) => { SpinWait.SpinUntil(() => s.Y != 0); return s.X; }) { Release = SetY },
+            new("SpinUntil 1 ms", (s, _) => SpinWait.SpinUntil(() => s.X != 0, 1) ? 1 : 0),
+        ],
+        [
+            ReadX, ReadY, AddToX, SetY,
+            new("Parallel.For", (s, n) => Parallel.For(0, 2, at => Fenced(s.Y = at)).IsCompleted ? 1 : 0),
+            Async("ForAsync", async (s, n) => { await Parallel.ForAsync(0, 1, async (_, _) => s.Y = n); return 0; }),
+            Async("work item", (s, _) => ReadXIn(s, read => ThreadPool.QueueUserWorkItem(_ => read()))),
+            Async("Post", (s, _) => ReadXIn(s, read => new SynchronizationContext().Post(_ => read(), null))),
+            Async("Task.Start", (s, _) => ReadXIn(s, read => new Task(read).Start())),
+            Async("scheduler pair", (s, _) =>
+                new TaskFactory(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler).StartNew(() => s.X)),
+            Async("Unwrap", (s, _) => Task.Factory.StartNew(() => Task.FromResult(s.X)).Unwrap()),
+            Async("ForceYielding", async (s, _) =>
+                await Task.FromResult(s.X).ConfigureAwait(ConfigureAwaitOptions.ForceYielding) + s.Y),
+        ],
+        [
+            ReadX, ReadY, AddToX, SetY,
+            Async("Timer, DisposeAsync", SetTimerAndDispose),
+            Async("Elapsed", AwaitElapsed),
+            Async("PeriodicTimer", AwaitTick) with { IsLong = true },
+            new("CancelAfter", (s, _) => { s.Cancellation.CancelAfter(1); return s.X; }),
+            new("token WaitOne 0", (s, _) => s.Cancellation.Token.WaitHandle.WaitOne(0) ? 1 : 0),
+            new("UtcNow", (_, _) => DateTime.UtcNow.Millisecond) { IsLong = true },
+        ],
     ];
 
     private static Statement Async(string name, Func<Shared, int, Task<int>> run, Statement? release = null) =>
         new(name, null, run) { Release = release };
-
-    private static int Fenced(int value)
-    {
-        Interlocked.MemoryBarrier();
-        return value;
-    }
-
-    private static int Released(Shared s, int value)
-    {
-        s.Mutex.Release();
-        return value;
-    }
-
-    private static int LeaveReaders(Shared s, int value)
-    {
-        if (s.Readers.IsWriteLockHeld) s.Readers.ExitWriteLock();
-        else s.Readers.ExitReadLock();
-        return value;
-    }
-
-    private static int DelayAndWait(Shared s, int task)
-    {
-        var delay = Task.Delay(1000);
-        s.Posted.Task.Wait();
-        return delay.IsCompleted ? 1 : 0;
-    }
-
-    private static int OnThread(Shared s, int task)
-    {
-        var thread = new Thread(() => Fenced(s.X = task));
-        thread.Start();
-        thread.Join();
-        return s.X;
-    }
-
-    private static async Task<int> ReadAllAsync(Shared s, int task)
-    {
-        var seen = 0;
-        await foreach (var item in s.Unbounded.Reader.ReadAllAsync()) seen = 10 * seen + item + 1;
-        return seen;
-    }
-
-    private static int Register(Shared s, int task)
-    {
-        s.Cancellation.Token.Register(() => Interlocked.Increment(ref s.Y));
-        return 0;
-    }
-
-    private static async Task<int> RegisterAndDisposeAsync(Shared s, int task)
-    {
-        await s.Cancellation.Token.Register(() => Interlocked.Increment(ref s.Y)).DisposeAsync();
-        return s.Y;
-    }
-
-    private static int AwaitPulse(Shared s, int task)
-    {
-        lock (s.Monitor) return s.IsPulsed || !Monitor.Wait(s.Monitor) ? -1 : s.X;
-    }
-
-    private static int PulseAll(Shared s, int task)
-    {
-        lock (s.Monitor)
-        {
-            s.IsPulsed = true;
-            Monitor.PulseAll(s.Monitor);
-        }
-        return 0;
-    }
-
-    private static int TryLocked(Shared s, int task, int timeoutMs)
-    {
-        if (!Monitor.TryEnter(s.Monitor, timeoutMs)) return -1;
-        var seen = s.X += task;
-        Monitor.Exit(s.Monitor);
-        return seen;
-    }
 }
