@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -34,4 +35,31 @@ internal static class PackageSemaphores
         && new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.Name == ".cctor")
             ? new(count, most)
             : RunSemaphore.Create(count, most);
+}
+
+/// <summary>No other task runs while a package holds a spin lock. Otherwise a run could end with a static one held,
+/// and block the tests that don't use Coyote.</summary>
+[Replaces(typeof(SpinLock), OnlyInPackages = true)]
+internal static class PackageSpinLocks
+{
+    public static void Enter(this ref SpinLock self, ref bool isTaken) => TryEnter(ref self, -1, ref isTaken);
+
+    public static void TryEnter(this ref SpinLock self, ref bool isTaken) => TryEnter(ref self, 0, ref isTaken);
+
+    public static void TryEnter(this ref SpinLock self, TimeSpan timeout, ref bool isTaken) =>
+        TryEnter(ref self, Deadline.Ms(timeout), ref isTaken);
+
+    public static void TryEnter(this ref SpinLock self, int timeout, ref bool isTaken)
+    {
+        self.TryEnter(timeout, ref isTaken);
+        if (isTaken && Control.IsOn) SchedulingPoint.Suppress();
+    }
+
+    public static void Exit(this ref SpinLock self) => Exit(ref self, useMemoryBarrier: true);
+
+    public static void Exit(this ref SpinLock self, bool useMemoryBarrier)
+    {
+        self.Exit(useMemoryBarrier);
+        if (Control.IsOn) SchedulingPoint.Resume();
+    }
 }

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
-using Reference.Coyote.Assemblies;
+
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -10,10 +10,8 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(SpinLock))]
 internal static class SpinLocks
 {
-    private const string Name = "System.Threading.SpinLock.Enter";
-    private const int LongestForeignHoldMs = 10_000;
-
     private static readonly ConditionalWeakTable<Run, Counts> OfRun = [];
+    private static int _takeovers;
 
     public static void Enter(this ref SpinLock self, ref bool isTaken) => TryEnter(ref self, -1, ref isTaken);
 
@@ -26,22 +24,22 @@ internal static class SpinLocks
     {
         if (Control.FullRun is not { } run)
         {
-            // No other task runs while the lock is held. That would hide races in the code of projects.
-            if (Control.IsOn && !RewrittenPackageAttribute.IsOnCaller) Control.ReportConcurrency(Name);
+            Control.ReportConcurrency("System.Threading.SpinLock.Enter");
             self.TryEnter(timeout, ref isTaken);
-            if (isTaken && Control.IsOn) SchedulingPoint.Suppress();
             return;
         }
         var counts = OfRun.GetOrCreateValue(run);
         if (Control.SwitchesAtLocks) Operation.ScheduleNext();
+        if (!Internals.IsRunning(run.Runtime)) throw new ThreadInterruptedException();
         using var deadline = new Deadline(timeout);
-        while (true)
+        if (self.IsHeld && counts.Entries == counts.Exits)
         {
-            // A thread of the last run may still be unwinding.
-            var (exits, holdsNone) = (counts.Exits, counts.Entries == counts.Exits);
-            self.TryEnter(holdsNone ? LongestForeignHoldMs : 0, ref isTaken);
-            if (isTaken) break;
-            if (holdsNone) Control.ReportConcurrency(Name);
+            // An earlier run has ended while it held the lock.
+            lock (OfRun) (self, counts.Takeovers) = (new(self.IsThreadOwnerTrackingEnabled), ++_takeovers);
+        }
+        for (self.TryEnter(ref isTaken); !isTaken; self.TryEnter(ref isTaken))
+        {
+            var exits = counts.Exits;
             Notes.Wants("a SpinLock");
             if (timeout == 0 || !deadline.Await(() => counts.Exits != exits)) return;
         }
@@ -52,13 +50,22 @@ internal static class SpinLocks
 
     public static void Exit(this ref SpinLock self, bool useMemoryBarrier)
     {
-        self.Exit(useMemoryBarrier);
-        if (Control.FullRun is { } run) OfRun.GetOrCreateValue(run).Exits++;
-        else if (Control.IsOn) SchedulingPoint.Resume();
+        if (Control.FullRun is not { } run)
+        {
+            self.Exit(useMemoryBarrier);
+            return;
+        }
+        lock (OfRun)
+        {
+            // A thread that unwinds mustn't release a lock that the next run has taken over.
+            var counts = OfRun.GetOrCreateValue(run);
+            if (Internals.IsRunning(run.Runtime) || counts.Takeovers == _takeovers) self.Exit(useMemoryBarrier);
+            counts.Exits++;
+        }
     }
 
     private sealed class Counts
     {
-        public int Entries, Exits;
+        public int Entries, Exits, Takeovers = _takeovers;
     }
 }

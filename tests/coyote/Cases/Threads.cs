@@ -17,6 +17,18 @@ public class Threads
     }
 
     [Fact]
+    public void A_SpinLock_that_a_run_holds_at_its_end_is_free_in_the_next()
+    {
+        var gate = new SpinLock();
+        CoyoteTest.Run(() =>
+        {
+            var isTaken = false;
+            gate.TryEnter(ref isTaken);
+            Assert.True(isTaken);
+        }, runs: 4);
+    }
+
+    [Fact]
     public void Tasks_switch_while_one_holds_a_SpinLock() => FailsInBothSearches("Assert.True", () =>
     {
         var gate = new SpinLock(enableThreadOwnerTracking: false);
