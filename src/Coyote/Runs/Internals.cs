@@ -29,9 +29,15 @@ internal static class Internals
     /// <summary>True while Coyote evaluates the condition on which a task waits.</summary>
     public static bool IsInsideCoyote => IsSynchronized(null);
 
-    public static object? Member(object owner, string name) => owner.GetType().GetField(name, Any) is { } field
-        ? field.GetValue(owner)
-        : owner.GetType().GetProperty(name, Any)!.GetValue(owner);
+    public static object? Member(object owner, string name)
+    {
+        // Reflection doesn't show a base class's private members.
+        for (var type = owner.GetType(); ; type = type.BaseType ?? throw new MissingMemberException(name))
+        {
+            if (type.GetField(name, Any) is { } field) return field.GetValue(owner);
+            if (type.GetProperty(name, Any) is { } property) return property.GetValue(owner);
+        }
+    }
 
     public static IDictionary OperationsOf(ICoyoteRuntime runtime) => (IDictionary)Member(runtime, "OperationMap")!;
 

@@ -63,6 +63,7 @@ public class EdgeCases
         Call(() => Disposed(new System.Timers.Timer()).Start()),
         Call(() => Disposed(new CancellationTokenSource()).CancelAfter(1)),
         Call(() => Disposed(new CancellationTokenSource()).CancelAsync()),
+        Call(() => CancellationTokenSource.CreateLinkedTokenSource(new CancellationTokenSource().Token).CancelAsync()),
         Cancelling(token => new SemaphoreSlim(0).WaitAsync(token)),
         Cancelling(token => Channel.CreateUnbounded<int>().Reader.ReadAsync(token).AsTask()),
         Cancelling(token => Channel.CreateBounded<int>(0).Writer.WriteAsync(1, token).AsTask()),
