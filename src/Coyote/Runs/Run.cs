@@ -26,7 +26,7 @@ internal sealed class Run
     {
         (Runtime, _plan, Story, Execution) = (runtime, plan, story, explore?.Invoke(this));
         Route = new(Execution is null ? plan.Detours : null);
-        if (plan is { IsFirstEdition: false, IsExhaustive: false, Detours: null }) Strategy = new(plan);
+        if (plan is { IsFirstEdition: false, IsExhaustive: false, Detours: null }) Strategy = Strategy.Of(plan);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
         if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))

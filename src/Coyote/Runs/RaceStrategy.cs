@@ -1,0 +1,33 @@
+namespace Reference.Coyote.Runs;
+
+/// <summary>Stops one task at or just after an instruction at which earlier runs had <see cref="Conflicts"/>, as
+/// RaceFuzzer does (Sen, PLDI 2008). Few of a library's thousands of steps are such ones.</summary>
+internal sealed class RaceStrategy : Strategy
+{
+    private readonly int _site;
+    private readonly bool _mixesOthers;
+    private int _visitsLeft, _stepsLeft, _stoppedFor;
+    private object? _stopped;
+
+    public RaceStrategy(Plan plan) : base(plan)
+    {
+        // The simplest run is the likeliest: at the first visit, one task after the other runs as far as it can.
+        (_site, _mixesOthers) = (plan.Site, Below(3) == 0);
+        _visitsLeft = 1 + Below(_mixesOthers ? 6 : 1 + Below(2));
+        _stepsLeft = Math.Max(0, Below(4) - 1);
+        _stoppedFor = _mixesOthers ? Below(plan.Length.Choices / 2) : int.MaxValue;
+    }
+
+    protected override object Pick(List<object> enabled, object current, SharedAccess? access, bool isNewSite)
+    {
+        if (access?.Site == _site && --_visitsLeft == 0) _stopped = current;
+        var free = WithoutStopped(enabled, current);
+        return _mixesOthers ? Any(free, current) : Highest(free);
+    }
+
+    private List<object> WithoutStopped(List<object> enabled, object current)
+    {
+        if (current == _stopped && _stepsLeft-- > 0) return enabled.Contains(current) ? [current] : enabled;
+        return _stopped is null || _stoppedFor-- <= 0 ? enabled : enabled.FindAll(it => it != _stopped);
+    }
+}
