@@ -4,6 +4,8 @@ namespace Reference.Zab;
 /// before telling other servers that it has the data.</summary>
 public partial class Peer
 {
+    private const long MostRetainedBytes = 32L << 20;
+
     /// <summary>Returns the server's state with one more disk write marked as in progress.</summary>
     private static NodeState WithPendingWrite(NodeState s, Write write) => s with
     {
@@ -124,7 +126,10 @@ public partial class Peer
     {
         var history = s.Durable.History;
         if (zxid > s.Delivered) return Ignore(s, "this server hasn't delivered everything in the snapshot");
-        var surplus = history.IndexAfter(zxid) - settings.RetainedTransactions;
+        var (surplus, bytes) = (history.IndexAfter(zxid), 0L);
+        var oldest = Math.Max(0, surplus - settings.RetainedTransactions);
+        while (surplus > oldest && (bytes += history.Entries[surplus - 1].Txn.Bytes.Length) <= MostRetainedBytes)
+            surplus--;
         if (surplus <= 0) return Ignore(s, "there is nothing to remove from memory");
         var trimmed = history.TrimmedTo(history.Entries[surplus - 1].Zxid);
         return new(s with { Durable = s.Durable with { History = trimmed } }, []);

@@ -13,7 +13,7 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     public uint LastCounter { get; init; } = uint.MaxValue;
 
     /// <summary>The number of transactions that a server keeps in memory after saving them in a snapshot. A leader can
-    /// send these transactions to a slow follower instead of a whole snapshot.</summary>
+    /// send these transactions to a slow follower instead of a whole snapshot. It keeps at most 32 MiB.</summary>
     public int RetainedTransactions { get; init; }
 
     /// <summary>How many times a server resends its vote for a silent candidate before it gives up on that candidate.

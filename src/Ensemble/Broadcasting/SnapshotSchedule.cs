@@ -9,8 +9,7 @@ internal sealed class SnapshotSchedule
     /// <summary>Above this size of the last snapshot, the distance to the next one grows in proportion.</summary>
     private const long SmallStateBytes = 64L << 20;
 
-    // The log since the last snapshot is also in memory, and a follower may get all of it at once. So it must stay well
-    // below what a link can queue.
+    // The log since the last snapshot is also in memory, and a follower may get all of it at once.
     private const long MinLogBytes = 32L << 20, MaxLogBytes = 128L << 20;
 
     private readonly EnsembleSettings _settings;

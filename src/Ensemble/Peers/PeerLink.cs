@@ -57,7 +57,8 @@ public sealed class PeerLink(
     private const int MaxWholeBytes = 1 << 30;
 
     /// <summary>The limit on the number of bytes that are queued for sending to another server. If the queue exceeds
-    /// the limit, this server closes the connection.</summary>
+    /// the limit, this server closes the connection. The history up to NEWLEADER doesn't count, because it is queued at
+    /// once, and would be again on the next connection.</summary>
     private const long MaxQueuedBytes = 256L << 20;
 
     private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4, Beat = 5, ConfigFile = 6;
@@ -67,7 +68,7 @@ public sealed class PeerLink(
     private readonly Gate _gate = new();
     private readonly List<byte[]> _snapshot = [];
     private readonly PayloadStore _payloads = new();
-    private long _snapshotBytes, _bytesBehindSnapshot;
+    private long _snapshotBytes, _bytesBehindSnapshot, _historyBytes;
     private FrameWriter? _writer;
     private List<object>? _behindSnapshot;
     private string? _closeReason;
@@ -102,6 +103,7 @@ public sealed class PeerLink(
         events.AssertInside();
         if (message is Propose { Txn.Members: { } members } && !CanCarry(members)) return;
         if (Origin is null && message is Origin) return;
+        if (message is NewLeader) _historyBytes = long.MaxValue;
         if (!AllowsChanges) message = WithoutChanges(message);
         using (_gate.Enter())
         {
@@ -140,7 +142,8 @@ public sealed class PeerLink(
             if (_behindSnapshot is null) Writer.Flush();
             queued = _behindSnapshot is null ? Writer.UnsentBytes : _bytesBehindSnapshot;
         }
-        if (queued > MaxQueuedBytes) Close($"{queued} bytes wait for the other server to read them");
+        _historyBytes = Math.Min(_historyBytes, queued);
+        if (queued - _historyBytes > MaxQueuedBytes) Close($"{queued} bytes wait for the other server to read them");
     }
 
     /// <summary>Closes the connection to the other server. If this method is called several times, only the first

@@ -106,7 +106,7 @@ public sealed class ClientMemoryTests : IClock, IDisposable
     }
 
     /// <summary>A connection to a client that reads nothing, and sends only the given bytes.</summary>
-    private sealed class SilentClient(byte[]? sent = null) : IConnection
+    internal sealed class SilentClient(byte[]? sent = null) : IConnection
     {
         private readonly MemoryStream _sent = new(sent ?? []);
 

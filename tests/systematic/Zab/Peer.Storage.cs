@@ -76,4 +76,15 @@ public class PeerStorageTests
         Assert.Equal(counter == 0 ? Zxid.Zero : Z(9, counter), step.State.Durable.History.Base);
         Assert.Equal(Z(9, 3), step.State.LastZxid);
     }
+
+    [Fact, Trait("Rule", "ZAB-DISK-5")]
+    public void After_a_snapshot_at_most_32_MiB_of_its_transactions_stay_in_memory()
+    {
+        var large = new Payload(new byte[16 << 20]);
+        var delivered = Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), large)),
+            Three.Sends(new Propose(Z(9, 2), large)), Three.Sends(new Propose(Z(9, 3), large)),
+            Three.Sends(new Commit(Z(9, 3)))).State;
+        var step = Server(1, retained: 9).After(delivered, new SnapshotTaken(Z(9, 3)));
+        Assert.Equal(Z(9, 1), step.State.Durable.History.Base);
+    }
 }
