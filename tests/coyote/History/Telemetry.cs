@@ -29,7 +29,7 @@ public static class Telemetry
     {
         var settings = new ConfigurationBuilder().AddInMemoryCollection(
             [new("OTEL_DOTNET_EXPERIMENTAL_METRICS_RECLAIM_UNUSED_METRIC_POINTS", "true")]).Build();
-        var exporter = new SumExporter();
+        var exporter = new CountExporter();
         var reader = new BaseExportingMetricReader(exporter)
         {
             TemporalityPreference = MetricReaderTemporalityPreference.Delta,
@@ -38,24 +38,24 @@ public static class Telemetry
         using var provider = Sdk.CreateMeterProviderBuilder()
             .ConfigureServices(services => services.AddSingleton<IConfiguration>(settings))
             .SetMaxMetricPointsPerMetricStream(4).AddMeter(meter.Name).AddReader(reader).Build();
-        var orders = meter.CreateCounter<long>("orders");
-        Count();
+        var orders = meter.CreateHistogram<long>("orders");
+        Record();
         reader.Collect();
-        await Task.WhenAll(Task.Run(Count), Task.Run(() => reader.Collect()));
+        await Task.WhenAll(Task.Run(Record), Task.Run(() => reader.Collect()));
         reader.Collect();
-        Assert.Equal(2, exporter.Sum);
+        Assert.Equal(2, exporter.Count);
 
-        void Count() => orders.Add(1, new KeyValuePair<string, object?>("country", "NL"));
+        void Record() => orders.Record(1, new KeyValuePair<string, object?>("country", "NL"));
     }
 
-    private sealed class SumExporter : BaseExporter<Metric>
+    private sealed class CountExporter : BaseExporter<Metric>
     {
-        public long Sum { get; private set; }
+        public long Count { get; private set; }
 
         public override ExportResult Export(in Batch<Metric> batch)
         {
             foreach (var metric in batch)
-                foreach (var point in metric.GetMetricPoints()) Sum += point.GetSumLong();
+                foreach (var point in metric.GetMetricPoints()) Count += point.GetHistogramCount();
             return ExportResult.Success;
         }
     }
