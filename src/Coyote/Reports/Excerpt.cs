@@ -30,14 +30,15 @@ internal sealed class Excerpt
             .. interrupted.SelectMany(row => told.Where(it => it.Number > row.Number && it.Who == row.Who).Take(1)),
             told[^1],
         ];
-        var conflicts = story.Flow.Conflicts.Reverse().OrderBy(it => Math.Min(Distance(it.Earlier), Distance(it.Later)))
-            .ToList();
+        var conflicts = story.Flow.Conflicts.Reverse().OrderBy(it => RankOf(it.Later))
+            .ThenBy(it => Math.Min(Distance(it.Earlier), Distance(it.Later))).ToList();
         _shared = [.. conflicts.Select(it => it.Later.Variable)];
         _conflicting = conflicts.SelectMany(it => new[] { it.Earlier, it.Later }).ToLookup(usage => usage.Row);
 
-        // A loop would crowd out the rest.
-        _conflicts = [.. conflicts.DistinctBy(it => (it.Earlier.Row.Place, it.Later.Row.Place, it.Later.Task))];
-        var all = told.Union(_conflicts.SelectMany(RowsOf)).OrderBy(row => row.Number).ToList();
+        // A loop or a periodic timer would crowd out the rest.
+        _conflicts = [.. conflicts.DistinctBy(it =>
+            (it.Earlier.Row.Place, it.Later.Row.Place, it.Later.Task.Kind == Activity.Timer ? null : it.Later.Task))];
+        var all = told.Union(_conflicts.SelectMany(RowsOf)).Where(SaysSomething).OrderBy(row => row.Number).ToList();
         _rows = [.. all.Where((row, at) => at == 0 || !OnlyGoesOn(row, all[at - 1]))];
     }
 
@@ -88,6 +89,14 @@ internal sealed class Excerpt
 
     private bool BeginsTurn(int at) => at == 0 || at == _rows.Count || _rows[at].Who?.Owner != _rows[at - 1].Who?.Owner;
 
+    private bool SaysSomething(Row row) => row.Place.Method is null || row.Remark is not (null or Story.GoesOn)
+        || _conflicting.Contains(row) || _turningPoints.Contains(row);
+
+    /// <summary>The user's own lines come first. Last come the fields of a package's structs, which are told apart only
+    /// by their names.</summary>
+    private static int RankOf(Usage usage) =>
+        usage.Row.Place.Method is null ? 0 : usage.Variable.Owner is string ? 2 : 1;
+
     private bool OnlyGoesOn(Row row, Row before) => row.Remark == Story.GoesOn && row.Place == before.Place
         && row.Who?.Owner == before.Who?.Owner && !ValuesOf(row).Any();
 
@@ -96,5 +105,5 @@ internal sealed class Excerpt
         row => row.Who?.Owner == usage.Task ? Math.Abs(row.Number - usage.Row.Number) : long.MaxValue);
 
     private static IEnumerable<Row> RowsOf(Conflict conflict) =>
-        new[] { conflict.Earlier.Row, conflict.Later.Row }.Where(row => row.Place.File is not null);
+        new[] { conflict.Earlier.Row, conflict.Later.Row }.Where(row => row.Place.IsKnown);
 }

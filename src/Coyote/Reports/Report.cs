@@ -68,7 +68,7 @@ internal sealed class Report(Story story)
         var holds = story.Holds.Where(hold => hold.IsTaken).DistinctBy(hold => (NameOfGate(hold.Gate), hold.Holder))
             .ToLookup(hold => hold.Holder.Owner);
         List<string[]> rows = [];
-        foreach (var activity in story.Unfinished.Where(activity => activity.Place.File is not null).Take(MostRows))
+        foreach (var activity in story.Unfinished.Where(activity => activity.Place.IsKnown).Take(MostRows))
         {
             foreach (var hold in holds[activity.Owner]) Add(activity, $"holds {NameOfGate(hold.Gate)}", hold.Place);
             Add(activity, activity.Wanted is { } wanted and not Task { IsCompleted: true }
@@ -107,6 +107,7 @@ internal sealed class Report(Story story)
 
     private string SourceOf(Place place)
     {
+        if (place.Method is { } method) return $"in {method}";
         if (place.File is not { } file) return "";
         if (!_files.TryGetValue(file, out var lines)) _files[file] = lines = Place.LinesOf(file);
         var text = lines.ElementAtOrDefault(place.Line - 1)?.Trim() ?? "";

@@ -12,7 +12,7 @@ internal sealed class Row(long number, Activity? who, Place place)
 
     public string? Remark { get; set; }
 
-    /// <summary>The last few, since a line may be a loop or a call into code without symbols.</summary>
+    /// <summary>The last few, since a line may be a loop, or a whole method without symbols.</summary>
     public List<Usage> Usages => field ??= [];
 
     /// <summary>Whether the story has dropped rows before this one.</summary>

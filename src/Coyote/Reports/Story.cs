@@ -148,8 +148,8 @@ internal sealed class Story(long mostLines)
             .OrderBy(task => task.Key.Number).Select(task => task.MaxBy(activity => activity.Number)!));
     }
 
-    private Activity? ActiveOn(object operation) =>
-        _onOperation.GetValueOrDefault(operation) is { IsSuspended: false, Callee: null, Place.File: not null } activity
+    public Activity? ActiveOn(object operation) =>
+        _onOperation.GetValueOrDefault(operation) is { IsSuspended: false, Callee: null, Place.IsKnown: true } activity
             && activity.Operation == operation ? activity : null;
 
     private void Overtake()
@@ -188,7 +188,7 @@ internal sealed class Story(long mostLines)
     private void Add(Row row, string? remark = null)
     {
         row.Remark = remark;
-        if (row.Place.File is null || (Rows is [.., var last] && last == row)) return;
+        if (!row.Place.IsKnown || (Rows is [.., var last] && last == row)) return;
         if (Rows.Count == MostRows) DropMiddle();
         Rows.Add(row);
     }

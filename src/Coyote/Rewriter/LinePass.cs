@@ -11,10 +11,15 @@ namespace Reference.Coyote.Rewriter;
 /// </summary>
 internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
 {
+    private const int SmallMethod = 12;
+
     private readonly MethodDefinition _method = body.Method;
 
     private bool IsAutomaticProperty => (_method.IsGetter || _method.IsSetter)
         && _method.CustomAttributes.Any(attribute => attribute.AttributeType.Name == "CompilerGeneratedAttribute");
+
+    /// <summary>What a small helper does is clearer under the name of its caller.</summary>
+    private bool NeedsName => body.CodeSize > SmallMethod && body.Instructions.All(it => it.OpCode != OpCodes.Tail);
 
     public void Run()
     {
@@ -42,8 +47,42 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
             if (begins && !_method.IsConstructor) body.Prepend(instruction, At(line, nameof(Notes.Line)));
             else if (begins) body.Prepend(instruction, At(line, nameof(Notes.Back)));
         }
+        if (!_method.Module.HasSymbols && NeedsName) AnnounceName();
         if (_method.IsAsyncBody()) body.Instructions.Insert(0, Note(nameof(Notes.Enters)));
         body.OptimizeMacros();
+    }
+
+    /// <summary>A package has no lines, so its methods give their names: when they begin or catch, and after a call
+    /// that may have run the user's code. An async one has a place of its own, and needn't restore its caller's.
+    /// </summary>
+    private void AnnounceName()
+    {
+        var (name, outer) = (NameOf(_method), body.AddVariable(_method.Module.TypeSystem.Object));
+        foreach (var instruction in body.Instructions.ToArray())
+        {
+            if (instruction.OpCode == OpCodes.Ret && !_method.IsAsyncBody())
+                body.Prepend(instruction, Back(Create(OpCodes.Ldnull)));
+            else if (instruction is { OpCode.Code: Code.Callvirt, Operand: MethodReference call }
+                && (call.Name == "Invoke" || call.DeclaringType.TryResolve() is { IsAbstract: true }))
+                body.Append(instruction, Back(Create(OpCodes.Ldstr, name)));
+        }
+        foreach (var handler in body.ExceptionHandlers.Where(it => it.HandlerType != ExceptionHandlerType.Finally))
+            body.Prepend(handler.HandlerStart, Back(Create(OpCodes.Ldstr, name)));
+        body.Instructions.Insert(0, Create(OpCodes.Ldstr, name));
+        body.Append(body.Instructions[0], Note(nameof(Notes.Within)), Create(OpCodes.Stloc, outer));
+
+        Instruction[] Back(Instruction load) => [Create(OpCodes.Ldloc, outer), load, Note(nameof(Notes.BackWithin))];
+    }
+
+    /// <summary>The compiler names a lambda or a state machine <c>&lt;Method&gt;…</c>.</summary>
+    private static string NameOf(MethodDefinition method)
+    {
+        var types = method.DeclaringType.FullName.Split('/');
+        var name = types.Append(method.Name).LastOrDefault(it => it is ['<', not '>', ..]) is { } made
+            ? made.TrimStart('<').Split('>')[0]
+            : method.Name;
+        return string.Join('.', types.Where(type => type[0] != '<').Append(name)
+            .Select(part => part.Split('.')[^1].Split('`')[0]));
     }
 
     private static bool IsBrace(SequencePoint point) =>

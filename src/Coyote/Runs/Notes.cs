@@ -20,7 +20,11 @@ internal static class Notes
         {
             if (Story is not { } story) return null;
             if (Flowing.Value is not { IsSuspended: false } activity || activity.Operation != Operation)
-                Flowing.Value = activity = story.Begin(Operation, Internals.IdOf(Operation), IsTimerThread);
+            {
+                // A callback has the context of whoever registered it, but is a part of the task that calls it.
+                Flowing.Value = activity =
+                    story.ActiveOn(Operation) ?? story.Begin(Operation, Internals.IdOf(Operation), IsTimerThread);
+            }
             story.Turn(activity);
             return activity;
         }
@@ -38,6 +42,20 @@ internal static class Notes
 
     /// <summary>A call has returned to this line.</summary>
     public static void Back(string file, int line) => Caller?.Place = new(file, line);
+
+    /// <summary>A method without symbols begins. Returns the place of its call, if the run has a story.</summary>
+    public static object? Within(string method)
+    {
+        if (Caller is not { Place: var call } caller) return null;
+        caller.Place = call with { Method = method };
+        return call;
+    }
+
+    /// <summary>Such a method goes on. Without a name, it returns.</summary>
+    public static void BackWithin(object? call, string? method)
+    {
+        if (call is Place place) Caller?.Place = place with { Method = method ?? place.Method };
+    }
 
     /// <summary>Says what the caller is about to do, in case it is interrupted first.</summary>
     public static void Intends(string? action) => Caller?.Intent = action;

@@ -1,0 +1,26 @@
+using Microsoft.Extensions.Caching.Memory;
+
+namespace Cases;
+
+public class PackageReports
+{
+    [Fact]
+    public void A_report_names_the_methods_of_a_package_in_which_tasks_meet() => Explains(async () =>
+    {
+        using var cache = new MemoryCache(new MemoryCacheOptions());
+        await Task.WhenAll(Task.Run(() => cache.Get("key")), Task.Run(cache.Dispose));
+    }, @"in MemoryCache\.Dispose .*wrote _disposed = true",
+        @"PackageReports\.cs:\d+ +in MemoryCache\.CheckDisposed .*read _disposed = true");
+
+    [Fact]
+    public void A_callback_belongs_to_the_task_that_calls_it() => Explains(async () =>
+    {
+        using var source = new CancellationTokenSource();
+        var gate = new object();
+        source.Token.Register(() => new SemaphoreSlim(0).Wait());
+        await Task.Run(() =>
+        {
+            lock (gate) source.Cancel();
+        });
+    }, "task 1 holds lock 1", "task 1 waits for semaphore 1");
+}
