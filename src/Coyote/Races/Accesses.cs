@@ -11,7 +11,7 @@ namespace Reference.Coyote.Races;
 /// at its first accesses, and then ever more rarely.</remarks>
 internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
 {
-    private const int Sites = 4096, FirstAccesses = 32, MostSwitches = 10_000, MostSwitchesAlone = 2000;
+    private const int Sites = 4096, PageSize = 64, FirstAccesses = 32, MostSwitches = 10_000, MostSwitchesAlone = 2000;
 
     /// <summary>In any run, a site switches at least this often. Otherwise a task could spin on a flag for ever.
     /// </summary>
@@ -23,7 +23,9 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     [ThreadStatic] private static Accesses? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
 
-    private readonly uint[] _accesses = new uint[Sites], _accessesAlone = new uint[Sites];
+    /// <summary>The counts by site, and then those of a task that runs alone. A short run needs few pages.</summary>
+    private readonly uint[]?[] _pages = new uint[2 * Sites / PageSize][];
+
     private int _switches, _switchesAlone;
     private Random? _dice;
 
@@ -81,7 +83,8 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     {
         owner.Site = site;
         var isAlone = owner.IsAlone && !owner.IsFirstEdition;
-        var count = ++(isAlone ? _accessesAlone : _accesses)[site & (Sites - 1)];
+        var (page, index) = Math.DivRem((site & (Sites - 1)) + (isAlone ? Sites : 0), PageSize);
+        var count = ++(_pages[page] ??= new uint[PageSize])[index];
         ref var switches = ref isAlone ? ref _switchesAlone : ref _switches;
         var isDue = count % LongestSpin == 0;
         if (!isDue && (!isWanted || switches >= (isAlone ? MostSwitchesAlone : MostSwitches))) return false;

@@ -16,7 +16,12 @@ internal static class RuntimePass
     public static void WriteTo(string folder, ReplacementTable replacements)
     {
         var original = typeof(Configuration).Assembly;
-        if (original.GetName().Version != KnownVersion) return;
+        if (original.GetName().Version != KnownVersion)
+        {
+            Console.WriteLine($"warning COYOTE: Use Microsoft.Coyote {KnownVersion.ToString(3)}. With another version, "
+                + "runs are slower, and lose control under a SynchronizationContext of your own.");
+            return;
+        }
         using var module = ModuleDefinition.ReadModule(original.Location);
         if (module.AssemblyReferences.All(used => used.Name != typeof(Workers).Assembly.GetName().Name))
         {
@@ -59,6 +64,7 @@ internal static class RuntimePass
             (_, _, "StartMonitoringDeadlocks") => (nameof(Workers.Watch), []),
             ("SetCurrentExecutionContext", _, "SetSynchronizationContext") => (nameof(Workers.Begin), []),
             ("TryGetFromSynchronizationContext", _, "get_Current") => (nameof(Contexts.ForAwaiters), []),
+            ("Detach", _, nameof(ToString)) => (nameof(Workers.Describe), [OpCodes.Ldarg_0]),
             (_, nameof(Guid), "NewGuid") => (nameof(Workers.NewId), []),
             _ => null,
         };

@@ -123,6 +123,9 @@ internal sealed class Workers : IDisposable
     /// <summary>Coyote's ids only have to differ, and a random one costs a system call.</summary>
     public static Guid NewId() => Unsafe.BitCast<Int128, Guid>(Interlocked.Increment(ref _lastId));
 
+    /// <summary>Coyote keeps each run's steps as text, only to count those that differ.</summary>
+    public static string? Describe(object steps, object runtime) => Of(runtime) is null ? steps.ToString() : "";
+
     public void Dispose() => Unused.Push(this);
 
     private static Workers? Of(object runtime) =>
