@@ -35,15 +35,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
 
     private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
 
-    /// <summary>By whether the runs look for races.</summary>
-    private readonly Dictionary<bool, RunLength> _lengths = new() { [false] = default, [true] = default };
-
-    /// <summary>The sites with conflicts, and how many runs have aimed at each.</summary>
-    private readonly OrderedDictionary<int, int> _racingSites = [];
-
+    private readonly Planner _planner = new();
     private readonly string _test = Callers.Test();
     private Run? _last;
-    private bool _isTimed;
 
     static Search() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
     {
@@ -148,7 +142,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
             && Internals.Member(configuration, "IsConsoleLoggingEnabled") is false)
             engine.SetLogger(new TextWriterLogger(TextWriter.Null, VerbosityLevel.None));
         engine.RegisterStartIterationCallBack(index => (plan, _last) =
-            (isSample ? Informed(first with { Seed = first.Seed + index }) : first, null));
+            (isSample ? _planner.Complete(first with { Seed = first.Seed + index }, _last) : first, null));
         engine.RegisterEndIterationCallBack(_ =>
         {
             Runs++;
@@ -158,26 +152,6 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         });
         engine.Run();
         return engine.TestReport.BugReports.FirstOrDefault() is { } bug ? new(_last?.Plan ?? plan, bug, _last) : null;
-    }
-
-    /// <summary>Adds what the runs so far have shown about the test.</summary>
-    private Plan Informed(Plan plan)
-    {
-        _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
-        if (_last is { Plan: var last, Strategy.Length: var length })
-            _lengths[last.LooksForRaces] = _lengths[last.LooksForRaces].After(length, last.HasPriorities);
-        foreach (var found in _last?.Strategy?.Conflicts.Sites ?? []) _racingSites.TryAdd(found, 0);
-        if (plan.Strategy == Strategy.Race && _racingSites.Count > 0)
-        {
-            plan = plan with { Site = _racingSites.MinBy(site => site.Value).Key };
-            _racingSites[plan.Site]++;
-        }
-        return plan with
-        {
-            IsSlow = plan.MayBeSlow && !_isTimed,
-            Spins = _last?.Clock?.Pace.Spins ?? [],
-            Length = _lengths[plan.LooksForRaces],
-        };
     }
 
     /// <summary>An exhaustive search has its own switches before these calls.</summary>

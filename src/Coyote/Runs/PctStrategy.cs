@@ -4,28 +4,33 @@ namespace Reference.Coyote.Runs;
 
 /// <summary>Runs the operation with the highest priority, and preempts it at up to three steps (Burckhardt et al.,
 /// ASPLOS 2010). So one task can wait for hundreds of another's steps.</summary>
+/// <remarks>Unlike in the paper, a preemption draws the priorities of the others anew, so its bound doesn't hold for
+/// bugs that need several.</remarks>
 internal sealed class PctStrategy : Strategy
 {
     private const double GoldenRatio = 0.618033988749895;
 
     private readonly bool _preemptsAtNewSites;
     private readonly int[] _preemptions;
+    private readonly ulong _laterSeed;
 
     public PctStrategy(Plan plan) : base(plan)
     {
-        // Loops take most steps, so half of the runs preempt only in code that has hardly run yet.
-        _preemptsAtNewSites = plan.Seed / 4 % 2 == 0;
+        _preemptsAtNewSites = plan.Preemption is null;
         var count = Count(plan.Length);
-
-        // Consecutive seeds spread the first preemption evenly.
-        var first = (int)(plan.Seed * GoldenRatio % 1 * count);
+        var first = plan.Preemption?.Choice ?? Spread(plan.Seed, count);
         _preemptions = [first, .. Enumerable.Range(0, Below(3)).Select(_ => first + Below(count - first))];
+        if (plan.Preemption is var (order, _)) (_laterSeed, Seed) = (Seed, (ulong)order);
     }
+
+    /// <summary>Spreads consecutive numbers evenly below <paramref name="count"/>.</summary>
+    public static int Spread(uint number, int count) => (int)(number * GoldenRatio % 1 * count);
 
     protected override object Pick(List<object> enabled, object current, SharedAccess? access, bool isNewSite)
     {
         if ((isNewSite || !_preemptsAtNewSites) && _preemptions.Contains(Count(Length) - 1))
         {
+            Seed += _laterSeed;
             foreach (var operation in enabled) Priorities.Remove(IdOf(operation));
             Priorities[IdOf(current)] = -Length.Choices;
         }

@@ -47,6 +47,10 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>The instruction at which the strategy <c>race</c> stops a task.</summary>
     public int Site { get; init; }
 
+    /// <summary>The seed of the priorities with which <c>pct</c> begins, and the choice at which it first preempts.
+    /// Without them, it preempts only at instructions that the run has hardly visited.</summary>
+    public (int Order, int Choice)? Preemption { get; init; }
+
     /// <summary>The seed that decides where long loops switch, unless the strategy draws it.</summary>
     public int? Dice { get; init; }
 
@@ -102,18 +106,20 @@ internal sealed partial record Plan(string Strategy, uint Seed)
             SwitchesAtCalls = parts["calls"].Success || isExhaustive || parts["v2"].Success,
             IsSlow = parts["time"].Value == "slow",
             Spins = [.. parts["spin"].Captures.Select(length => TimeSpan.FromMilliseconds(long.Parse(length.Value)))],
-            Length = parts["length"].Captures.Select(it => int.Parse(it.Value)).ToArray() is [var a, var b, var c]
-                ? new(a, b, c)
-                : default,
+            Length = Numbers("length") is [var a, var b, var c] ? new(a, b, c) : default,
+            Preemption = Numbers("cut") is [var order, var choice] ? (order, choice) : null,
             Site = parts["site"].Success ? Convert.ToInt32(parts["site"].Value, 16) : 0,
             Dice = parts["dice"].Success ? dice : null,
             Detours = parts["short"].Success || isExhaustive ? [.. detours] : null,
         };
+
+        int[] Numbers(string part) => [.. parts[part].Captures.Select(it => int.Parse(it.Value))];
     }
 
     public override string ToString() => (IsExhaustive ? All + (IsSlow ? ":slow" : "")
         : $"{Strategy}:{Seed}" + (SwitchesAtCalls && LooksForRaces ? ":calls" : "")
             + (HasPriorities && Detours is null ? $":of{Length}" + (Site == 0 ? "" : $":at{Site:x}") : "")
+            + (Preemption is var (order, choice) && Detours is null ? $":cut{order}.{choice}" : "")
             + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
             + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
             + (Detours is null ? "" : $":short{Dice}"))
@@ -126,6 +132,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     [GeneratedRegex("^((?<strategy>random|probabilistic|(pct|pos|race)(?=.*:v2)):(?<seed>[0-9]+)(?<calls>:calls)?"
         + @"(:of(?<length>[0-9]{1,9})(\.(?<length>[0-9]{1,9})){2})?(:at(?<site>[0-9a-f]{1,8}))?"
+        + @"(:cut(?<cut>[0-9]{1,9})\.(?<cut>[0-9]{1,9}))?"
         + "(:(?<time>clock|slow))?(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?"
         + "|(?<strategy>all)(:(?<time>slow))?)"
         + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*(?<v2>:v2)?$")]

@@ -3,7 +3,7 @@ using static Reference.Coyote.Runs.Internals;
 namespace Reference.Coyote.Runs;
 
 /// <summary>Gives each step a priority of its own, which is drawn again when another task touches the same field (Yuan
-/// et al., CAV 2018).</summary>
+/// et al., CAV 2018). Locks are no such conflict.</summary>
 internal sealed class PosStrategy(Plan plan) : Strategy(plan)
 {
     private readonly Dictionary<ulong, SharedAccess> _pending = [];

@@ -15,7 +15,6 @@ internal class Strategy(Plan plan)
     private const int StepsPerSwitch = 8, FirstVisits = 2;
 
     private readonly Dictionary<int, int> _visits = [];
-    private ulong _state = (ulong)plan.Strategy[2] << 32 | plan.Seed;
 
     public RunLength Length { get; private set; }
 
@@ -23,6 +22,9 @@ internal class Strategy(Plan plan)
 
     /// <summary>By the ids of operations. A missing one is drawn when it is needed.</summary>
     protected Dictionary<ulong, double> Priorities { get; } = [];
+
+    /// <summary>All later draws follow from this.</summary>
+    protected ulong Seed { get; set; } = (ulong)plan.Strategy[2] << 32 | plan.Seed;
 
     public static Strategy Of(Plan plan) => plan.Strategy switch
     {
@@ -73,7 +75,7 @@ internal class Strategy(Plan plan)
     /// <summary>SplitMix64. The first numbers of .NET's generator are alike for consecutive seeds.</summary>
     private double Draw()
     {
-        var bits = _state += 0x9E3779B97F4A7C15;
+        var bits = Seed += 0x9E3779B97F4A7C15;
         bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9;
         bits = (bits ^ (bits >> 27)) * 0x94D049BB133111EB;
         return ((bits ^ (bits >> 31)) >> 11) / (double)(1UL << 53);

@@ -15,6 +15,16 @@ public sealed class SavedRuns : IDisposable
     public void A_name_keeps_its_order(string strategy, int firstSeed, string orders) =>
         Assert.Equal(orders.Split(' '), Enumerable.Range(firstSeed, 3).Select(seed => Replay($"{strategy}:{seed}")));
 
+    [Theory]
+    [InlineData("random:{0}:calls:v2", "cab abc cab bca abc")]
+    [InlineData("probabilistic:{0}:calls:v2", "cab bca abc bca abc")]
+    [InlineData("pct:{0}:calls:of90.60.30:v2", "cab cab bca abc cab")]
+    [InlineData("pct:{0}:calls:of90.60.30:cut3.9:v2", "cab abc cab acb bac")]
+    [InlineData("pos:{0}:calls:of90.60.30:v2", "bac bac cab abc abc")]
+    [InlineData("race:{0}:calls:of90.60.30:v2", "cba cba cab abc bca")]
+    public void A_name_of_each_strategy_keeps_its_order(string name, string orders) => Assert.Equal(orders,
+        string.Join(' ', Enumerable.Range(1_000_001, 5).Select(seed => Replay(string.Format(name, seed)))));
+
     [Fact]
     public void The_name_of_a_failure_of_CheckLinearizable_includes_its_scenario()
     {

@@ -33,6 +33,32 @@ public class Strategies
         });
 
     [Fact]
+    public void Run_lets_a_short_task_see_most_rounds_of_a_long_loop()
+    {
+        HashSet<int> seen = [];
+        CoyoteTest.Run(async () =>
+        {
+            var (gate, current) = (new object(), 0);
+            await Task.WhenAll(Task.Run(Count), Task.Run(Look));
+
+            async Task Count()
+            {
+                for (var round = 0; round < 150; round++)
+                {
+                    lock (gate) current = round;
+                    if (round % 10 == 0) await Task.Yield();
+                }
+            }
+
+            void Look()
+            {
+                lock (gate) seen.Add(current);
+            }
+        });
+        Assert.InRange(seen.Count, 90, 150);
+    }
+
+    [Fact]
     public void A_task_that_spins_with_the_highest_priority_causes_no_timeout() => CoyoteTest.Run(async () =>
     {
         var isSet = false;
