@@ -1,5 +1,8 @@
+using System.Diagnostics;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 
 namespace Reference.Coyote.Runs;
@@ -23,7 +26,8 @@ internal static class EscapedExceptions
         };
         try
         {
-            ExceptionHandling.SetUnhandledExceptionHandler(it => Catch(it) || _handlerOfTest?.Invoke(it) == true);
+            ExceptionHandling.SetUnhandledExceptionHandler(
+                it => Catch(it) || _handlerOfTest?.Invoke(it) == true || CatchInFinalizer(it));
         }
         catch (InvalidOperationException)
         {
@@ -39,6 +43,16 @@ internal static class EscapedExceptions
         // .NET then throws its own exception.
         if (handler is null || Interlocked.CompareExchange(ref _handlerOfTest, handler, null) is not null)
             ExceptionHandling.SetUnhandledExceptionHandler(handler!);
+    }
+
+    /// <summary>A run that is cut off leaves objects that are half made, or not disposed of.</summary>
+    private static bool CatchInFinalizer(Exception error)
+    {
+        var methods = new StackTrace(error).GetFrames().Select(it => it.GetMethod()).OfType<MethodBase>().ToList();
+        if (!methods.Exists(it => it.Name == "Finalize")
+            || !methods.Exists(it => RewritingEngine.IsAssemblyRewritten(it.Module.Assembly))) return false;
+        Console.Error.WriteLine($"Coyote ignores an exception in a finalizer. {error}");
+        return true;
     }
 
     private static bool Catch(Exception error)

@@ -2,7 +2,8 @@ using System.Runtime.CompilerServices;
 
 namespace Cases;
 
-/// <summary>.NET throws these exceptions again on the thread pool, where they end a process.</summary>
+/// <summary>.NET throws these exceptions on the thread pool or the finalizer thread, and ends the process.
+/// </summary>
 public class RunEnds
 {
     [Fact]
@@ -20,6 +21,21 @@ public class RunEnds
     [Fact]
     public void An_exception_in_OnCompleted_fails_only_the_test() =>
         Fails("IOException", async () => await new Awaiter(() => throw new IOException()));
+
+    [Fact]
+    public void The_finalizer_of_an_object_that_a_run_has_left_may_throw()
+    {
+        var finalized = new StrongBox<int>();
+        CoyoteTest.Run(() => GC.KeepAlive(new Undisposed(finalized)), runs: 20);
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        Assert.NotEqual(0, finalized.Value);
+    }
+
+    private sealed class Undisposed(StrongBox<int> finalized)
+    {
+        ~Undisposed() => throw new InvalidOperationException($"Object {++finalized.Value} wasn't disposed.");
+    }
 
     private sealed class Awaiter(Action onCompleted) : INotifyCompletion
     {
