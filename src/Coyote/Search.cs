@@ -102,7 +102,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         failure is { Run.Report: null, HasHung: false } && Replay(failure.Plan) is { } again
             && again.Kind == failure.Kind ? again : failure;
 
-    private Failure? Repeat(Plan plan) =>
+    public Failure? Repeat(Plan plan) =>
         Try(plan, mostLines: long.MaxValue, decider: plan.IsExhaustive ? () => new Replay(plan.Detours!) : null);
 
     /// <summary>Leaves out ever smaller groups of detours, and then lets one take the place of two.</summary>

@@ -69,12 +69,16 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     /// <summary>A static constructor holds a lock of the runtime, so nothing may interrupt it.</summary>
     public static void EnterInitializer()
     {
-        if (ExploredThread.Initializers++ == 0 && OfThread is not null) SchedulingPoint.Suppress();
+        if (ExploredThread.Initializers++ > 0 || OfThread is null) return;
+        SchedulingPoint.Suppress();
+        if (Run.Current!.InitializesOutside) Outside.Enter();
     }
 
     public static void ExitInitializer()
     {
-        if (--ExploredThread.Initializers == 0 && OfThread is not null) SchedulingPoint.Resume();
+        if (--ExploredThread.Initializers > 0 || OfThread is null) return;
+        Outside.Exit();
+        SchedulingPoint.Resume();
     }
 
     /// <summary>Decides whether this access is a step. What a task does while no other can run, such as starting a

@@ -47,7 +47,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
     public ulong Hash => Positions.Sum(_timers.Where(timer => !timer.IsDisposed).Select(timer => Positions.Mix(
         Positions.Mix((ulong)(timer.Due - Now).Ticks, (ulong)timer.Length.Ticks), (ulong)stalls.BusyFor(Now).Ticks)));
 
-    private bool AllWait => !_operations.Values.Cast<object>().Any(it => IdOf(it) != OperationId && CanGoOn(it));
+    public bool AllWait => !_operations.Values.Cast<object>().Any(it => IdOf(it) != OperationId && CanGoOn(it));
 
     /// <summary>Returns the caller's clock for a call whose behaviour depends on there being one.</summary>
     public static Clock? Use()

@@ -66,6 +66,12 @@ internal sealed class Run
     /// <summary>How many steps may have changed what a <c>SpinUntil</c> waits for.</summary>
     public int Work { get; set; }
 
+    /// <summary>Whether static constructors run <see cref="Outside"/>.</summary>
+    public bool InitializesOutside { get; set; }
+
+    /// <summary>The threads that the test has made itself.</summary>
+    public List<(object Operation, Delegate Body)> Threads { get; } = [];
+
     public Story Story { get; }
 
     /// <summary>Null unless the run belongs to an exhaustive search.</summary>
@@ -100,6 +106,13 @@ internal sealed class Run
 
     public static void StartWith(Configuration configuration, Func<ICoyoteRuntime, Run> start) =>
         Starters.Add(configuration, start);
+
+    /// <summary>Call this when the thread has left its operation, or is back.</summary>
+    public static void ForgetThread()
+    {
+        _ofThread = null;
+        if (Find() is null) LocalQueue.Use(null);
+    }
 
     public Plan With(IReadOnlyList<Detour> detours) => _plan with { Dice = _dice, Detours = detours };
 

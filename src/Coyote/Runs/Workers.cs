@@ -44,6 +44,7 @@ internal sealed class Workers : IDisposable
     public static Thread Create(
         ParameterizedThreadStart body, int stackSize, object runtime, object operation, Delegate logic)
     {
+        if (logic is not Action) Run.Current?.Threads.Add((operation, logic));
         if (logic is not Action || operation.GetType() != OperationType
             || Of(runtime)?.Next(isFirst: IdOf(operation) == 0) is not { } worker) return new(body, stackSize);
         worker.Assign(body);

@@ -15,12 +15,22 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     /// <summary>A test that fails in so many schedules in a row is taken to fail in all.</summary>
     private const uint Probes = 20;
 
+    private const int LivelockFactor = 10;
+
     /// <summary>How long we wait outside Coyote for code that may never end.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>By how much one run may exceed the time for the whole test.</summary>
+    private static readonly TimeSpan Overtime = TimeSpan.FromSeconds(30);
+
     private readonly Stopwatch _clock = new();
+    private readonly LostWorkers _workers = new(lifecycle.DisplayName);
     private (string Verdict, string Reason) _outcome = ("failed", "");
     private bool _hasTasks;
+    private int? _mostSteps;
+    private Action? _probe;
+
+    private TimeSpan Budget => TimeSpan.FromSeconds(Math.Min(settings.Seconds, int.MaxValue));
 
     /// <summary>Checks the settings, and notes a test that we won't call.</summary>
     public bool IsLeftToFramework()
@@ -46,9 +56,7 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
             return TestingEngine.Create(configuration, () =>
             {
                 results.BeginRun();
-                Run.Current!.Faults.AreAllowed = !settings.Strict;
-                lifecycle.RunOnce();
-                _hasTasks |= Internals.NextIdOf(Run.Current.Runtime) > 1;
+                RunOnce(Run.Current!);
             });
         });
         try
@@ -59,19 +67,29 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         finally
         {
             FinishTearDown();
+            _workers.Publish();
             Record(search.Runs);
         }
+    }
+
+    private void RunOnce(Run run)
+    {
+        run.Faults.AreAllowed = run.InitializesOutside = !settings.Strict;
+        run.Runtime.OnFailure += _ => _workers.Note(run);
+        Internals.WhenBodyEnds(Internals.OperationOfThread!, () => _workers.Note(run));
+        Probe.LimitTo(Budget + Overtime);
+        _probe?.Invoke();
+        lifecycle.RunOnce();
+        _hasTasks |= Internals.NextIdOf(run.Runtime) > 1;
+        _mostSteps = Math.Max(_mostSteps ?? 0, run.Route.Steps);
     }
 
     private void Explore(Search search)
     {
         // The second sample begins with the same schedule again, which shows whether the test can be repeated.
         var failure = search.Sample(1);
-        if (failure is null && _hasTasks && settings.Runs > 1)
-        {
-            var budget = TimeSpan.FromSeconds(Math.Min(settings.Seconds, int.MaxValue));
-            failure = search.Sample((uint)settings.Runs - 1, budget - _clock.Elapsed);
-        }
+        if (failure is null && (_hasTasks || _workers.NeedSecondRun) && settings.Runs > 1)
+            failure = search.Sample((uint)settings.Runs - 1, Budget - _clock.Elapsed);
 
         var isFirst = search.Runs == 1;
         if (failure is null) Conclude(null, _hasTasks ? "explored" : "sequential");
@@ -81,18 +99,26 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
             _outcome = ("excluded", $"It calls {nameof(CoyoteTest)} itself.");
         }
         else if (settings.Strict) Fail();
-        else if (failure.IsUncontrolled || failure.Bug.StartsWith("Executing thread", StringComparison.Ordinal)
-            || (isFirst && failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)))
+        else if (IsUncontrolled(failure) || IsTooLong(failure))
         {
-            RunPlainly();
-            GiveUp(Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
+            var loss = failure.HasHung || IsTooLong(failure) ? null : LostWorkerIn(search);
+            if (loss is null) RunPlainly();
+            GiveUp(loss ?? Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
         }
-        else if (search.Runs > 2 || IsVerdictOfCoyote(failure) || PassesSometimes(search)) Fail();
+        else if (IsVerdictOfCoyote(failure)) Fail();
+        else if (search.Runs > 2 || PassesSometimes(search))
+        {
+            if (With(Probe.WaitForRealThreads, () => Recurs(failure, search))) Fail();
+            RunPlainly();
+            GiveUp("A run has failed, but none does if threads outside the run get time, so it may depend on those. "
+                + Report.Tidy(failure.Bug));
+        }
         else if (!isFirst)
         {
             GiveUp("It passes only once, so it depends on state that runs share, such as a static field or a fixture. "
                 + Report.Tidy(failure.Bug));
         }
+        else if (LostWorkerIn(search) is { } lost) GiveUp($"{lost} {Report.Tidy(failure.Bug)}");
         else if (!RunPlainly(mayHang: failure.Kind == "Deadlock")) Fail();
         else
         {
@@ -101,6 +127,43 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         }
 
         void Fail() => CoyoteTest.ThrowIfFailed(search.WithReport(search.Shrink(failure)), test: lifecycle.Name);
+    }
+
+    private static bool IsUncontrolled(Failure failure) =>
+        failure.IsUncontrolled || failure.Bug.StartsWith("Executing thread", StringComparison.Ordinal);
+
+    /// <summary>The limit of steps shows a livelock only if other runs have needed far fewer.</summary>
+    private bool IsTooLong(Failure failure) => failure.Bug.StartsWith(Probe.TooLong, StringComparison.Ordinal)
+        || (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
+            && !(_mostSteps * LivelockFactor < failure.Run?.Route.Steps));
+
+    /// <summary>Static caches can make a replay differ, so another failed run counts too.</summary>
+    private bool Recurs(Failure failure, Search search) =>
+        (search.Repeat(failure.Plan) ?? search.Sample((uint)search.Runs, Budget)) is { } next && !IsUncontrolled(next);
+
+    /// <summary>Describes a lost worker whose class the test uses. Without it, the test may hang anywhere.</summary>
+    private string? LostWorkerIn(Search search)
+    {
+        if (_workers.NeedSecondRun) search.Sample(1);
+        _workers.Publish();
+        string? lost = null;
+        if (LostWorkers.Exist) With(Look, () => search.Sample(1));
+        return lost;
+
+        void Look()
+        {
+            // A run with one task takes no steps at its accesses.
+            Internals.Schedule(Run.Current!.Runtime, () => { });
+            Probe.BeforeEachStep(() => lost ??= LostWorkers.OfCaller());
+        }
+    }
+
+    private T With<T>(Action probe, Func<T> runs)
+    {
+        _probe = probe;
+        var result = runs();
+        _probe = null;
+        return result;
     }
 
     /// <summary>A test that passes without Coyote doesn't disprove a race on a collection.</summary>

@@ -75,7 +75,9 @@ public sealed class PackageTests : IDisposable
         Assert.All(rows,
             row => Assert.Contains($".{row[0].Replace(' ', '_')}_", row[3], StringComparison.OrdinalIgnoreCase));
         var failed = rows.Count(row => row[0] == "failed");
-        Assert.True(Regex.IsMatch(output, $"Failed: +{failed}, .* Skipped: +3, Total: +{rows.Count},"), output);
+        var totals = $"Failed: +{failed}, .* Skipped: +{(xunit3 ? 3 : 7)}, Total: +{rows.Count},";
+        Assert.True(Regex.IsMatch(output, totals), output);
+        Assert.True(xunit3 || File.Exists(Path.Combine(marked, "bin/Debug/net10.0/exited")), "ProcessExit has hung");
 
         var replayed = await Dotnet(marked, Regex.Match(output, "dotnet (test -e .*lost_update\")").Groups[1].Value);
         Assert.Matches("Failed: +1, Passed: +0", replayed);

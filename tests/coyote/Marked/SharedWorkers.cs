@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using NUnit.Framework;
+
+namespace Marked;
+
+/// <summary>Background workers that several runs and tests use.</summary>
+public class SharedWorkers
+{
+    private readonly Lazy<ThreadWorker> _lazyThread = new();
+    private readonly Lazy<AsyncWorker> _lazyTask = new();
+    private readonly ThreadWorker _ofFixture = new();
+    private int _runs;
+
+    [Test, Order(1)]
+    public Task Explored_if_a_static_constructor_starts_a_worker() => Task.Run(() => Assert.That(Statics.IsReady));
+
+    [Test, Order(2), UnderCoyote(Exclude = "It stands for an unmarked test.")]
+    public Task Excluded_and_the_workers_of_that_constructor_still_answer() =>
+        Task.WhenAll(Statics.Thread.Ask(), Statics.Task.Ask()).WaitAsync(TimeSpan.FromMinutes(1));
+
+    /// <summary>The first two runs stand for those in which the worker happens to be in time.</summary>
+    [Test, Order(3)]
+    public Task Not_explored_if_a_thread_outside_the_run_answers_too_late() =>
+        ++_runs > 2 ? _ofFixture.Ask(work: TimeSpan.FromMilliseconds(20)) : Task.Delay(1);
+
+    [Test, Order(4), UnderCoyote(Seconds = 600)]
+    public async Task Failed_by_a_race_beside_a_thread_outside_the_run()
+    {
+        _ = _ofFixture.Ask();
+        Assert.That(await new Counter(0).AddTwoInARace(), Is.EqualTo(2));
+    }
+
+    [Test, Order(5)]
+    public Task Not_explored_if_its_first_run_starts_shared_workers() =>
+        Task.WhenAll(_lazyThread.Value.Ask(), _lazyTask.Value.Ask());
+
+    [Test, Order(6)]
+    public Task Not_explored_if_it_waits_for_a_thread_that_has_ended_with_a_run() => _lazyThread.Value.Ask();
+
+    [Test, Order(7)]
+    public Task Not_explored_if_it_needs_a_task_that_has_ended_with_a_run() =>
+        _lazyTask.Value.Ask().WaitAsync(TimeSpan.FromMilliseconds(1));
+
+    [Test, Order(8)]
+    public Task Failed_by_a_deadlock_in_each_order_without_those_workers() => new TaskCompletionSource().Task;
+
+    [Test]
+    public void Explored_and_the_process_exits_although_a_handler_waits_for_a_task_of_a_run()
+    {
+        var worker = Task.Run(() => Task.Delay(Timeout.Infinite));
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => worker.Wait();
+        AppDomain.CurrentDomain.ProcessExit += (_, _) =>
+            File.Create(Path.Join(AppContext.BaseDirectory, "exited")).Dispose();
+    }
+
+    private static class Statics
+    {
+        public static readonly ThreadWorker Thread = new();
+        public static readonly AsyncWorker Task = new();
+        public static readonly bool IsReady = true;
+    }
+
+    private sealed class ThreadWorker
+    {
+        private readonly BlockingCollection<(TaskCompletionSource, TimeSpan)> _queue = [];
+
+        public ThreadWorker() => new Thread(() =>
+        {
+            foreach (var (answer, work) in _queue.GetConsumingEnumerable())
+            {
+                Thread.Sleep(work);
+                answer.SetResult();
+            }
+        }) { IsBackground = true }.Start();
+
+        public Task Ask(TimeSpan work = default)
+        {
+            var answer = new TaskCompletionSource();
+            _queue.Add((answer, work));
+            return answer.Task;
+        }
+    }
+
+    private sealed class AsyncWorker
+    {
+        private readonly Channel<TaskCompletionSource> _queue = Channel.CreateUnbounded<TaskCompletionSource>();
+
+        public AsyncWorker() => _ = Serve();
+
+        public async Task Ask()
+        {
+            var answer = new TaskCompletionSource();
+            await _queue.Writer.WriteAsync(answer);
+            await answer.Task;
+        }
+
+        private async Task Serve()
+        {
+            while (true) (await _queue.Reader.ReadAsync()).SetResult();
+        }
+    }
+}
