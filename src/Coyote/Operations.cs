@@ -47,6 +47,10 @@ public sealed class Operations<T> : IEnumerable
     {
         ArgumentNullException.ThrowIfNull(operation);
         ArgumentNullException.ThrowIfNull(name);
+        var result = operation.Method.ReturnType;
+        if (result.Name.Contains("AsyncEnumerable`", StringComparison.Ordinal)
+            || (result.Namespace != typeof(Task).Namespace && result.GetMember(nameof(Task.GetAwaiter)) is [_, ..]))
+            throw new ArgumentException($"Nobody would await '{name}'. Let it return a task.", nameof(operation));
         All.Add(new(operation, name));
     }
 }

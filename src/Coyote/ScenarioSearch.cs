@@ -15,11 +15,19 @@ internal sealed class ScenarioSearch(
     /// <summary>How often the sequential results must repeat before a failure is blamed on concurrency.</summary>
     private const uint Confirmations = 8;
 
+    /// <summary>An outcome of a sequential call, which is an exception only if all have been.</summary>
+    private Outcome? _example;
+
     private sealed record Finding(Trial Trial, Search Search, Failure Failure, bool IsSequential);
 
     public void Check(int scenarios)
     {
-        if (FirstFailure(Scenario.Generate(operations).Take(scenarios), (uint)runs) is not { } found) return;
+        if (FirstFailure(Scenario.Generate(operations).Take(scenarios), (uint)runs) is not { } found)
+        {
+            if (!_example!.Throws) return;
+            throw new InvalidOperationException(
+                $"Nothing was tested, because no call has returned. For example, one {_example.Describe(new())}.");
+        }
         while (!found.Failure.IsUncontrolled && FirstFailure(
             found.Trial.Scenario.Simpler().Where(it => found.IsSequential || it.Orders().Skip(1).Any()),
             (uint)runs * ShrinkingFactor) is { } smaller) found = smaller;
@@ -47,6 +55,7 @@ internal sealed class ScenarioSearch(
         {
             var trial = new Trial(scenario, create, operations);
             if (Sequentially(trial, 1) is { } found) return found;
+            if (_example is not { Throws: false }) _example = trial.Expected.MinBy(outcome => outcome.Throws);
             var search = SearchOf(trial.RunConcurrently);
             if (search.Sample(runsOfEach) is { } failure)
                 return Sequentially(trial, Confirmations) ?? new(trial, search, failure, IsSequential: false);

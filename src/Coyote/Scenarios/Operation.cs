@@ -31,7 +31,13 @@ internal sealed class Operation(Delegate code, string name)
 
     /// <summary>Returns the body of the lambda, with the numbers in place of its parameters.</summary>
     public string Describe(int[] numbers) => Regex.Replace(name, @"\s+", " ").Split("=>", 2) is [_, var body]
-        ? code.Method.GetParameters().TakeLast(Arity).Zip(numbers).Aggregate(body.Trim(),
-            (text, it) => Regex.Replace(text, $@"(?<![\w.]){it.First.Name}(?![\w:])", $"{it.Second}"))
+        ? code.Method.GetParameters().TakeLast(Arity).Zip(numbers)
+            .Aggregate(body.Trim(), (text, it) => Substitute(text, it.First.Name!, it.Second))
         : $"{name}({string.Join(", ", numbers)})";
+
+    /// <summary>In a string, only the start of an interpolation counts.</summary>
+    private static string Substitute(string source, string parameter, int number) =>
+        Regex.Replace(source, $@"""(\\.|[^""])*""|(?<![\w.]){parameter}(?![\w:])", match => match.Value == parameter
+            ? $"{number}"
+            : Regex.Replace(match.Value, $@"(?<=\{{){parameter}\b", $"{number}"));
 }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Reports;
 
@@ -12,15 +13,21 @@ internal sealed class Outcome
     /// <summary>A sequence may be endless or contain itself.</summary>
     private const int MostParts = 10_000, DeepestNesting = 8;
 
+    private const BindingFlags OwnFields =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
     private readonly object?[] _parts;
 
     private Outcome(object?[] parts) => _parts = parts;
 
     private sealed record Words(string Text);
 
+    public bool Throws { get; private init; }
+
     public static Outcome Of(object? result) => new([new Words("returns "), .. PartsOf(result, 0).Take(MostParts)]);
 
-    public static Outcome Throwing(Exception error) => new([new Words($"throws {error.GetType().Name}")]);
+    public static Outcome Throwing(Exception error) =>
+        new([new Words($"throws {error.GetType().Name}")]) { Throws = true };
 
     public static bool AreEqual(IEnumerable<Outcome> these, IEnumerable<Outcome> those) =>
         Numbered(these).SequenceEqual(Numbered(those));
@@ -36,7 +43,7 @@ internal sealed class Outcome
         foreach (var part in outcomes.SelectMany(outcome => outcome._parts))
         {
             var isUnique = part is Guid id ? id != Guid.Empty : part is not (null or Words or string or ValueType)
-                && part.GetType().GetMethod(nameof(Equals), [typeof(object)])!.DeclaringType == typeof(object);
+                && EqualsOf(part.GetType(), typeof(object)).DeclaringType == typeof(object);
             if (isUnique) numbers.TryAdd(part!, numbers.Count);
             yield return isUnique ? (part!.GetType(), numbers[part]) : part;
         }
@@ -44,13 +51,31 @@ internal sealed class Outcome
 
     private static IEnumerable<object?> PartsOf(object? value, int depth) => value switch
     {
-        _ when value is string || depth == DeepestNesting => [value],
+        _ when value is null or string || depth == DeepestNesting => [value],
+        ValueType and IEnumerable when value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType())) =>
+            [new Words("default")],
         IEnumerable items => Listed("[", items.Cast<object?>(), "]", depth),
         ITuple tuple => Listed("(", Enumerable.Range(0, tuple.Length).Select(at => tuple[at]), ")", depth),
-        ValueType when value.GetType() is { Name: "KeyValuePair`2" } pair =>
-            Listed("(", pair.GetProperties().Select(property => property.GetValue(value)), ")", depth),
+        _ when value.GetType() is { Namespace: "System", Name: "Memory`1" or "ReadOnlyMemory`1" } memory =>
+            PartsOf(memory.GetMethod(nameof(Memory<>.ToArray))!.Invoke(value, null), depth),
+        _ when value.GetType() is var type && IsPlainData(type) => Listed(
+            $"{type.Name.Split('`', '<')[0]}(", FieldsOf(type).Select(field => field.GetValue(value)), ")", depth),
         _ => [value],
     };
+
+    /// <summary>Whether <c>Equals</c> only compares the fields, and no later call can change those.</summary>
+    private static bool IsPlainData(Type type) => EqualsOf(type, type) is var equals
+        && (equals.DeclaringType == typeof(ValueType) || equals.IsDefined(typeof(CompilerGeneratedAttribute))
+            || type.Name.StartsWith("<>f__AnonymousType", StringComparison.Ordinal))
+        && (type.IsValueType || FieldsOf(type).All(field => field.IsInitOnly));
+
+    /// <summary>Whoever writes the equality of a record writes the overload for its own type.</summary>
+    private static MethodInfo EqualsOf(Type type, Type other) =>
+        type.GetMethod(nameof(Equals), BindingFlags.Instance | BindingFlags.Public | BindingFlags.ExactBinding, [other])
+        ?? EqualsOf(type, typeof(object));
+
+    private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
+        type is null ? [] : [.. FieldsOf(type.BaseType), .. type.GetFields(OwnFields)];
 
     private static IEnumerable<object?> Listed(string open, IEnumerable<object?> items, string close, int depth) =>
         items.SelectMany(item => PartsOf(item, depth + 1).Prepend(new Words(", "))).Skip(1)

@@ -17,6 +17,9 @@ internal sealed class Trial(Scenario scenario, Func<object> create, IReadOnlyLis
 
     public Scenario Scenario => scenario;
 
+    /// <summary>The outcomes of all calls that were made one at a time.</summary>
+    public IEnumerable<Outcome> Expected => _expected.Values.SelectMany(outcomes => outcomes);
+
     public void RunSequentially()
     {
         foreach (var order in _orders)
@@ -61,13 +64,14 @@ internal sealed class Trial(Scenario scenario, Func<object> create, IReadOnlyLis
         }
     }
 
-    /// <summary>We can't look into the object, so its state is the list of calls so far.</summary>
+    /// <summary>We can't look into the object, so its state is the list of calls so far. Only whole orders can be
+    /// compared, because a later call may change an object that an earlier one has returned.</summary>
     private bool IsLinearizable(History history) =>
         LinearizationSearch.Succeeds<int[], int[]>([], history.Times, (before, call) =>
         {
             int[] done = [.. before, call];
-            var expected = _expected[_orders.First(order => order.StartsWith(done))];
-            return (done, Outcome.AreEqual(done.Select(at => expected[at]), done.Select(at => history.Outcomes[at])));
+            return (done, done.Length < scenario.Calls.Length
+                || Outcome.AreEqual(_expected[_orders.First(order => order.SequenceEqual(done))], history.Outcomes));
         }, keyOf: done => done);
 
     private static void Fail(string reason, History history) =>

@@ -44,6 +44,37 @@ public class Linearizable
         }, scenarios: 21, runs: 8);
 
     [Fact]
+    public void Records_structs_and_Memory_are_compared_by_their_contents()
+    {
+        CoyoteTest.CheckLinearizable(() => new int[1], new()
+        {
+            count => new Ticket(Guid.NewGuid(), [Interlocked.Increment(ref count[0])]),
+            count => new { Pair = KeyValuePair.Create(new object(), count.ToArray().AsMemory()) },
+        }, scenarios: 3, runs: 8);
+        Assert.Contains("[1])", Failure(() => new int[1], new() { it => new Ticket(Guid.NewGuid(), [++it[0]]) }));
+    }
+
+    [Fact]
+    public void A_later_call_may_change_a_record_that_an_earlier_one_has_returned() => CoyoteTest.CheckLinearizable(
+        () => new Entry(), new() { (entry, value) => (entry.Value = value, entry) }, scenarios: 8, runs: 8);
+
+    [Fact]
+    public void A_report_keeps_the_strings_in_an_operation() => Assert.Contains(
+        """list.Add($"key{1:D2}" + "key" + 1)""",
+        Failure(() => new Log(), new() { (list, key) => list.Add($"key{key:D2}" + "key" + key) }));
+
+    [Fact]
+    public void An_operation_that_nobody_would_await_is_refused()
+    {
+        Assert.Throws<ArgumentException>(() => new Operations<Task> { task => task.ConfigureAwait(false) });
+        Assert.Throws<ArgumentException>(() => new Operations<Channel<int>> { it => it.Reader.ReadAllAsync() });
+    }
+
+    [Fact]
+    public void A_check_in_which_every_call_throws_fails() =>
+        Assert.Contains("throws IndexOutOfRangeException", Failure(() => "", new() { text => text[0] }, runs: 1));
+
+    [Fact]
     public void An_operation_that_waits_for_another_fails_with_one_call_at_a_time() => Assert.Matches(
         @"with one call at a time[\s\S]*Deadlock", Failure(() => new SemaphoreSlim(1), new() { it => it.Wait() }, 2));
 
@@ -64,6 +95,20 @@ public class Linearizable
     private static string Failure<T>(Func<T> create, Operations<T> operations, int runs = 20) where T : class =>
         Assert.Throws<InvalidOperationException>(() => CoyoteTest.CheckLinearizable(create, operations, runs: runs))
             .Message;
+
+    private sealed record Ticket(Guid Id, int[] Numbers);
+
+    private sealed record Entry
+    {
+        public int Value { get; set; }
+    }
+
+    private sealed class Log
+    {
+        private string _text = "";
+
+        public string Add(string line) => _text += line;
+    }
 
     private sealed class Cache
     {
