@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
@@ -160,6 +162,12 @@ public static class CoyoteTest
             + (failure.Run?.Report ?? Report.Tidy(failure.Bug)));
     }
 
-    private static string? RunningTest() => new StackTrace().GetFrames().Select(frame => frame.GetMethod())
+    private static string? RunningTest() => new StackTrace().GetFrames().Select(frame => AsWritten(frame.GetMethod()))
         .FirstOrDefault(method => method?.DeclaringType is not null && Harness.Of(method) is not null)?.Name;
+
+    /// <summary>After an <c>await</c>, the stack has only a method's state machine.</summary>
+    private static MethodBase? AsWritten(MethodBase? method) => method?.DeclaringType is { IsNested: true } machine
+        ? machine.DeclaringType!.GetMethods().FirstOrDefault(
+            it => it.GetCustomAttribute<AsyncStateMachineAttribute>()?.StateMachineType == machine) ?? method
+        : method;
 }

@@ -100,6 +100,6 @@ internal sealed class Overlaps
         if (visit.Stack is null) return $"{visit.Call} in the interrupted task";
         var caller = visit.Stack.GetFrames().Select(frame => frame.GetMethod()).FirstOrDefault(method =>
             method is not null && RewritingEngine.IsAssemblyRewritten(method.Module.Assembly));
-        return $"{visit.Call} in {caller?.DeclaringType}.{caller?.Name}";
+        return $"{visit.Call} in {caller?.DeclaringType?.FullName?.Replace('+', '.')}.{caller?.Name}()";
     }
 }

@@ -115,7 +115,9 @@ internal static class Notes
     public static TTask Combines<TTask>(TTask task, IEnumerable<Task> parts, bool needsAll = true) where TTask : Task
     {
         Caller?.LeaveCallee();
-        Promises(task, new Combination(parts, needsAll));
+
+        // WhenAll of a single task returns that task.
+        Promises(task, Story is null || parts.Contains(task) ? null : new Combination(parts, needsAll));
         return task;
     }
 

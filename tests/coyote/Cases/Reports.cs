@@ -75,6 +75,21 @@ public class Reports
     }, "wrote last = Touchy#1", "wrote last = Touchy#2");
 
     [Fact]
+    public async Task A_race_report_names_the_lambda_and_the_test_even_after_an_await()
+    {
+        await Task.Yield();
+        Explains(() =>
+        {
+            List<int> list = [];
+            return Twice(() => list.Add(1));
+        }, "FullyQualifiedName~A_race_report", @"List.Add in Cases\.Reports\.\w+\.lambda\(\)");
+    }
+
+    [Fact]
+    public void A_deadlock_on_WhenAll_of_a_single_task_is_reported() =>
+        Explains(async () => await Task.WhenAll(new Task(() => { })), "Deadlock", "the test waits for Task.WhenAll");
+
+    [Fact]
     public void An_exception_has_plain_names_and_a_marked_row()
     {
         var report = Explains(async () => await Use(new(1, 1)),
