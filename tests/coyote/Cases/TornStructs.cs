@@ -22,19 +22,29 @@ public class TornStructs
     }
 
     [Theory, InlineData("static"), InlineData("element"), InlineData("span"), InlineData("default")]
-    [InlineData("nested"), InlineData("in place")]
+    [InlineData("nested"), InlineData("in place"), InlineData("list")]
     public void A_torn_read_is_found_wherever_the_struct_is(string kind) => FailsInBothSearches("torn", () =>
     {
         var (array, field, outer) = (new[] { Ones }, _static = Ones, (Inner: Ones, 0));
+        List<Pair> list = [Ones];
         return kind switch
         {
             "static" => Race(() => _static = Twos, () => IsWhole(_static)),
             "element" => Race(() => array[0] = Twos, () => IsWhole(array[0])),
+            "list" => Race(() => list[0] = Twos, () => IsWhole(list[0])),
             "span" => Race(() => array.AsSpan()[0] = Twos, () => IsWhole(array.AsSpan()[0])),
             "default" => Race(() => field = default, () => IsWhole(field)),
             "nested" => Race(() => outer.Inner = Twos, () => IsWhole(outer.Inner)),
             _ => Race(() => field = Twos, () => field.Left == field.Right),
         };
+    });
+
+    [Fact]
+    public Task Tasks_may_replace_different_structs_in_a_List() => Passes(async () =>
+    {
+        List<Pair> list = [default, default];
+        await Task.WhenAll(Task.Run(() => list[0] = Ones), Task.Run(() => list[1] = Twos));
+        Assert.Equal([Ones, Twos], list);
     });
 
     [Fact]

@@ -1,0 +1,32 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Reference.Coyote.Races;
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Replacing an item of a list is no race by itself, so a struct must tear there as in an array.</summary>
+[Replaces(typeof(List<>))]
+internal static class Lists
+{
+    private const int MostParts = 8, FirstSite = int.MinValue;
+
+    public static void set_Item<T>(this List<T> self, int index, T value)
+    {
+        try
+        {
+            if (Unsafe.SizeOf<T>() <= sizeof(long) || Accesses.Current is not { Checks.Memory: true }
+                || Run.Current!.IsFirstEdition) return;
+            for (var word = 0; word + 1 < Math.Min(Words<T>.Count, MostParts) && (uint)index < self.Count; word++)
+            {
+                Words<T>.Copy(ref value, ref CollectionsMarshal.AsSpan(self)[index], word);
+                Hooks.Call(self, Reach.WritesTarget | Reach.NeedsSwitch, FirstSite + word);
+            }
+        }
+        finally
+        {
+            self[index] = value;
+        }
+    }
+}
