@@ -69,6 +69,14 @@ internal static class Guids
         var bytes = real.ToByteArray(bigEndian: true);
         random.NextBytes(bytes.AsSpan(first));
         (bytes[6], bytes[8]) = ((byte)((real.Version << 4) | (bytes[6] & 0x0F)), (byte)(0x80 | (bytes[8] & 0x3F)));
+
+        // A hash code is the XOR of four words, so the salt goes into two of them. A replay may depend on that code.
+        for (var at = 0; at < 3; at++)
+        {
+            var salt = (byte)(Run.Current!.GuidSalt >> (8 * at));
+            bytes[first == 0 ? 3 - at : 9 + at] ^= salt;
+            bytes[first == 0 ? 12 + at : 13 + at] ^= salt;
+        }
         return new(bytes, bigEndian: true);
     }
 }

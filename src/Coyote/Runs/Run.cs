@@ -91,6 +91,11 @@ internal sealed class Run
     /// <summary>Tells the test from others, and is the same in each process.</summary>
     public string Test { get; init; } = "";
 
+    /// <summary>Makes its GUIDs differ from those of another run with the same seed.</summary>
+    public int GuidSalt { get; set; }
+
+    public bool HasCollectedGarbage { get; set; }
+
     public bool HasFailed { get; private set; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>

@@ -23,6 +23,9 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     /// <summary>By how much one run may exceed the time for the whole test.</summary>
     private static readonly TimeSpan Overtime = TimeSpan.FromSeconds(30);
 
+    /// <summary>A test may name a database or a folder by a GUID, so not even another process may repeat it.</summary>
+    private static int _lastSalt = Random.Shared.Next();
+
     private readonly Stopwatch _clock = new();
     private readonly LostWorkers _workers = new(lifecycle.DisplayName);
     private (string Verdict, string Reason) _outcome = ("failed", "");
@@ -75,6 +78,7 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     private void RunOnce(Run run)
     {
         run.Faults.AreAllowed = run.InitializesOutside = !settings.Strict;
+        run.GuidSalt = ++_lastSalt;
         run.Runtime.OnFailure += _ => _workers.Note(run);
         Internals.WhenBodyEnds(Internals.OperationOfThread!, () => _workers.Note(run));
         Probe.LimitTo(Budget + Overtime);
@@ -106,6 +110,12 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
             GiveUp(loss ?? Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
         }
         else if (IsVerdictOfCoyote(failure)) Fail();
+        else if (failure is { Run.HasCollectedGarbage: true, Kind: not "Deadlock" })
+        {
+            RunPlainly();
+            GiveUp("It calls GC.Collect and fails, perhaps because a run keeps its objects alive. "
+                + Report.Tidy(failure.Bug));
+        }
         else if (search.Runs > 2 || PassesSometimes(search))
         {
             if (With(Probe.WaitForRealThreads, () => Recurs(failure, search))) Fail();
@@ -126,7 +136,9 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
                 + $"real time. {Report.Tidy(failure.Bug)}");
         }
 
-        void Fail() => CoyoteTest.ThrowIfFailed(search.WithReport(search.Shrink(failure)), test: lifecycle.Name);
+        void Fail() => CoyoteTest.ThrowIfFailed(search.WithReport(search.Shrink(failure)),
+            isFirst || failure.IsUncontrolled || search.Sample(1) is null ? ""
+                : ". The first run has passed but now fails too, so check the state that runs share", lifecycle.Name);
     }
 
     private static bool IsUncontrolled(Failure failure) =>

@@ -5,6 +5,7 @@ namespace Cases;
 public class RandomValues
 {
     private static readonly Random Static = new();
+    private static readonly List<Guid> Fours = [], Sevens = [];
 
     [Fact]
     public void NewGuid_and_Random_follow_from_the_seed_of_the_run()
@@ -18,6 +19,17 @@ public class RandomValues
     public void Allowing_data_nondeterminism_gives_really_random_values() => Assert.Empty(
         Draw(c => c.WithPartiallyControlledDataNondeterminismAllowed())
             .Intersect(Draw(c => c.WithPartiallyControlledDataNondeterminismAllowed())));
+
+    /// <summary>Each of the four runs has the same seed.</summary>
+    [Theory, InlineData(1), InlineData(2), UnderCoyote(Runs = 2, Seconds = 600, Strict = true)]
+    public Task UnderCoyote_repeats_the_hash_code_of_a_GUID_but_not_the_GUID(int _) => Task.Run(() =>
+    {
+        Fours.Add(Guid.NewGuid());
+        Sevens.Add(Guid.CreateVersion7());
+        Assert.Distinct(Fours.Select(id => $"{id}"[..8]));
+        Assert.Distinct(Sevens);
+        Assert.Equal(2, Fours.Concat(Sevens).DistinctBy(id => id.GetHashCode()).Count());
+    });
 
     [Fact]
     public void GUIDs_have_their_versions_and_the_virtual_time() => CoyoteTest.Run(() =>

@@ -71,6 +71,17 @@ public class WithXunit
     public async Task Not_explored_if_it_passes_only_once() => Assert.Equal(2, await Shared.AddTwo());
 
     [Fact]
+    public void Not_explored_if_a_run_keeps_garbage_alive()
+    {
+        WeakReference? garbage = null;
+        var thread = new Thread(() => garbage = new(new List<int> { 1 }));
+        thread.Start();
+        thread.Join();
+        GC.Collect();
+        Assert.False(garbage!.IsAlive);
+    }
+
+    [Fact]
     public void Not_explored_if_it_passes_only_without_Coyote() => Assert.Null(Operation.CreateNext());
 
     [Fact]
