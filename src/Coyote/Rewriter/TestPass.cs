@@ -26,7 +26,7 @@ internal sealed class TestPass(ModuleDefinition module, ReplacementTable replace
         LineageOf(type).SelectMany(it => it.Methods).Where(method => MarkOf(method, Harness.TestMarks) is not null);
 
     /// <summary>An override inherits the attributes of its base.</summary>
-    private bool IsIntercepted(MethodDefinition method) => method.HasBody && CanBox(method.ReturnType)
+    private bool IsIntercepted(MethodDefinition method) => method.RVA != 0 && CanBox(method.ReturnType)
         && (method.Name.Split('.')[^1] is "ctor" or "Dispose" or "DisposeAsync"
             || LineageOf(method.DeclaringType).SelectMany(type => type.Methods).Any(it => it.Name == method.Name
                 && MarkOf(it, [.. Harness.TestMarks, .. Harness.TearDownMarks]) is not null));

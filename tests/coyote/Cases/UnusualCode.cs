@@ -16,6 +16,14 @@ public class UnusualCode
     public Task An_UnsafeAccessor_works() => Passes(() => Twice(() => Assert.Equal(2, Fields<int>.SizeOf([1, 2]))));
 
     [Fact]
+    public void An_UnsafeAccessor_named_Dispose_is_no_teardown()
+    {
+        var stream = new MemoryStream();
+        Dispose(stream, disposing: true);
+        Assert.False(stream.CanRead);
+    }
+
+    [Fact]
     public void A_timer_from_an_UnsafeAccessor_uses_the_virtual_clock() => CoyoteTest.Run(async () =>
     {
         var (ticked, hour) = (new SemaphoreSlim(0), TimeSpan.FromHours(1));
@@ -75,6 +83,9 @@ public class UnusualCode
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_everQueued")]
     private static extern ref bool WasEverQueued([UnsafeAccessorType(InnerTimer)] object timer);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void Dispose(MemoryStream stream, bool disposing);
 
     private static class Fields<T>
     {
