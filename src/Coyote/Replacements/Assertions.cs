@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -13,6 +14,31 @@ internal static class Assertions
         var waiter = Activator.CreateInstance(
             typeof(Waiter<>).MakeGenericType(invoke.ReturnType), invoke.CreateDelegate<Func<Task>>(code))!;
         return Delegate.CreateDelegate(code.GetType(), waiter, nameof(Waiter<>.Invoke));
+    }
+
+    /// <summary>Returns a sequence that waits for each item, so that its caller needn't.</summary>
+    public static IAsyncEnumerable<T>? BlockingSequence<T>(IAsyncEnumerable<T>? items) =>
+        items is null || Run.Current is not { IsFirstEdition: false } ? items : WaitForEach(items);
+
+    private static async IAsyncEnumerable<T> WaitForEach<T>(
+        IAsyncEnumerable<T> items, [EnumeratorCancellation] CancellationToken token = default)
+    {
+        var source = items.GetAsyncEnumerator(token);
+        try
+        {
+            while (await Ended(source.MoveNextAsync(), it => it.IsCompleted)) yield return source.Current;
+        }
+        finally
+        {
+            await Ended(source.DisposeAsync(), it => it.IsCompleted);
+        }
+
+        static TTask Ended<TTask>(TTask task, Func<TTask, bool> hasEnded) where TTask : struct
+        {
+            Control.CheckValueTask(task, "System.Collections.Generic.IAsyncEnumerator");
+            if (Control.IsOn) Internals.PauseUntil(() => hasEnded(task));
+            return task;
+        }
     }
 
     private sealed class Waiter<TTask>(Func<Task?> code) where TTask : Task

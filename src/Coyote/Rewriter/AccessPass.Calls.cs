@@ -68,6 +68,8 @@ internal sealed partial class AccessPass
         if (instruction.OpCode == OpCodes.Callvirt && generic is null && IsAbstractOutsideLibrary(call))
             return (CallReach.Unknown, true);
 
+        if (call is MethodDefinition { IsPInvokeImpl: true }) return (Reach.Anything, false);
+
         // A delegate of the test's own type may still call anything.
         if (isOwn) return call.Name == "Invoke" && owner.TryResolve()?.BaseType?.Name == nameof(MulticastDelegate)
             ? (Reach.Library | Reach.NeedsSwitch, true) : (Reach.None, false);

@@ -70,8 +70,10 @@ internal static class AssemblyPass
 
     private static void AnnounceListener(MethodDefinition method, ReplacementTable replacements)
     {
-        if (!method.IsVirtual || method.DeclaringType.BaseType?.Name
-            is not ("TraceListener" or "EventListener" or "TextWriter" or "StringWriter")) return;
+        var listens = method.IsVirtual && method.DeclaringType.BaseType?.Name
+            is "TraceListener" or "EventListener" or "TextWriter" or "StringWriter";
+        if (!listens && !method.CustomAttributes.Any(it =>
+            it.AttributeType.Name is "UnmanagedCallersOnlyAttribute" or "MonoPInvokeCallbackAttribute")) return;
         var expect = replacements.MethodOf(typeof(RealLocks), nameof(RealLocks.Expect));
         method.Body.Instructions.Insert(0, Instruction.Create(OpCodes.Call, method.Module.ImportReference(expect)));
     }

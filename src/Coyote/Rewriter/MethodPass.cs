@@ -24,6 +24,8 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             else if (isCall && AwaitsOnlyItsArgument(call)) Adopt(instruction, call);
             else if (isCall && AwaitedDelegateOf(call) is { } awaited)
                 Wrap(instruction, call, awaited, typeof(Assertions), nameof(Assertions.Blocking));
+            else if (isCall && SequencesOf(call) is [_, ..] all)
+                all.ForEach(it => Wrap(instruction, call, it, typeof(Assertions), nameof(Assertions.BlockingSequence)));
             else if (isCall && call is { Name: "FromAsync", DeclaringType.Namespace: "System.Threading.Tasks" })
                 Wrap(instruction, call, call.Parameters[0], typeof(AsyncResults), nameof(AsyncResults.Checking));
             else if (isCall && IsValueTask(call.ReturnType) && !IsCoyotesBuilder(call)) CheckResult(instruction, call);
@@ -98,17 +100,27 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             })
         : null;
 
-    /// <summary>Moves the later arguments into variables, to get at the delegate below them.</summary>
+    /// <summary>Returns the async sequences on which a call would block unseen by Coyote.</summary>
+    private static List<ParameterDefinition>? SequencesOf(MethodReference call) =>
+        (call.DeclaringType.Namespace, call.Name) is ("Xunit", _) or ("System.Threading.Tasks", "ToBlockingEnumerable")
+            ? [.. call.Parameters.Where(parameter => parameter.ParameterType.Name == "IAsyncEnumerable`1")]
+            : null;
+
+    /// <summary>Moves the later arguments into variables, to get at the awaited one below them.</summary>
     private void Wrap(Instruction instruction, MethodReference call, ParameterDefinition awaited, Type type, string by)
     {
         BeginChange();
         var later = call.Parameters.Skip(awaited.Index + 1)
             .Select(parameter => body.AddVariable(parameter.ParameterType.WithArgumentsOf(call))).ToList();
+        var wrapped = awaited.ParameterType.WithArgumentsOf(call);
+        var wrapper = _module.ImportReference(replacements.MethodOf(type, by));
+        if (wrapper.HasGenericParameters && wrapped is GenericInstanceType { GenericArguments: [var item] })
+            wrapper = new GenericInstanceMethod(wrapper) { GenericArguments = { item } };
         body.Prepend(instruction,
         [
             .. later.Select(argument => Instruction.Create(OpCodes.Stloc, argument)).Reverse(),
-            Instruction.Create(OpCodes.Call, _module.ImportReference(replacements.MethodOf(type, by))),
-            Instruction.Create(OpCodes.Castclass, awaited.ParameterType.WithArgumentsOf(call)),
+            Instruction.Create(OpCodes.Call, wrapper),
+            Instruction.Create(OpCodes.Castclass, wrapped),
             .. later.Select(argument => Instruction.Create(OpCodes.Ldloc, argument)),
         ]);
     }

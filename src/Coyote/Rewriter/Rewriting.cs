@@ -1,8 +1,10 @@
 using System.Collections;
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Mono.Cecil;
+using Mono.Cecil.Cil;
 using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
 
@@ -12,7 +14,7 @@ namespace Reference.Coyote.Rewriter;
 /// come after those that it uses, because Coyote changes the types of awaiters in their signatures.</summary>
 /// <remarks>Coyote's rewriter is internal to its library. Its only public entry is a tool for .NET 8, which a package
 /// can't depend on.</remarks>
-internal sealed class Rewriting : IDisposable
+internal sealed partial class Rewriting : IDisposable
 {
     private const BindingFlags Any = BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public
         | BindingFlags.NonPublic | BindingFlags.DoNotWrapExceptions;
@@ -97,6 +99,7 @@ internal sealed class Rewriting : IDisposable
             skipped.HideFrom(() =>
             {
                 SwapAwaiters(assembly.MainModule);
+                SwapMethodGroups(assembly.MainModule);
                 foreach (var pass in _passes.Where(it => !isPackage || SuitsPackages(it))) Apply(pass, info, skipped);
                 new LastPass(assembly.MainModule, _replacements, isPackage).Run();
             }, assembly.MainModule, _replacements);
@@ -115,10 +118,32 @@ internal sealed class Rewriting : IDisposable
             .Single(it => it.Name == "RewriteType" && it.GetParameters() is [_, _]);
         Call(theirs, "VisitModule", module);
         var ours = new AwaiterPass(type => (TypeReference)swap.Invoke(theirs, [type, 0])!);
-        foreach (var type in module.GetTypes())
-            if (type.CustomAttributes.All(it => it.AttributeType.Name != nameof(SkipRewritingAttribute)))
-                ours.Run(type);
+        foreach (var type in TypesToRewrite(module)) ours.Run(type);
     }
+
+    /// <summary>Coyote replaces calls, but not the methods of delegates, as in <c>actions.Select(Task.Run)</c>.
+    /// </summary>
+    private void SwapMethodGroups(ModuleDefinition module)
+    {
+        var theirs = _passes.Single(pass => pass.GetType().Name == "MethodBodyTypeRewritingPass");
+        var swap = theirs.GetType().GetMethods(Any)
+            .Single(it => it.Name == "TryRewriteMethodReference" && it.GetParameters() is [_, _]);
+        Call(theirs, "VisitModule", module);
+        var methods = TypesToRewrite(module).SelectMany(type => type.Methods).Where(method => method.HasBody);
+        foreach (var load in methods.SelectMany(it => it.Body.Instructions).Where(it => it.OpCode == OpCodes.Ldftn))
+        {
+            if (load.Operand is not MethodReference { DeclaringType: var owner }
+                || !StartsOrWaits().IsMatch(owner.GetElementType().FullName)) continue;
+            object?[] arguments = [load.Operand, null];
+            if (swap.Invoke(theirs, arguments) is true) load.Operand = arguments[1];
+        }
+    }
+
+    private static IEnumerable<TypeDefinition> TypesToRewrite(ModuleDefinition module) => module.GetTypes()
+        .Where(type => type.CustomAttributes.All(it => it.AttributeType.Name != nameof(SkipRewritingAttribute)));
+
+    [GeneratedRegex(@"^System\.(Threading\.(Thread|Monitor|Tasks\.Task(Factory|Extensions)?)|.*Awaiter)(`1)?$")]
+    private static partial Regex StartsOrWaits();
 
     private static void Apply(object pass, object info, SkippedMethods skipped)
     {

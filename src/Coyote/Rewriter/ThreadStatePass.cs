@@ -27,16 +27,6 @@ internal static class ThreadStatePass
         _ => false,
     };
 
-    private static bool IsThreadStatic(FieldReference field)
-    {
-        try
-        {
-            return field.Resolve() is { } known
-                && known.CustomAttributes.Any(it => it.AttributeType.Name == nameof(ThreadStaticAttribute));
-        }
-        catch (AssemblyResolutionException)
-        {
-            return true;
-        }
-    }
+    private static bool IsThreadStatic(FieldReference field) =>
+        field.Resolve()?.CustomAttributes.Any(it => it.AttributeType.Name == nameof(ThreadStaticAttribute)) == true;
 }

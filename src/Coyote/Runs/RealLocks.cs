@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
+using System.Runtime.InteropServices;
 using Microsoft.Coyote.Rewriting;
 
 namespace Reference.Coyote.Runs;
@@ -21,8 +22,8 @@ internal static class RealLocks
     [field: ThreadStatic]
     public static bool IsResolving { get; private set; }
 
-    /// <summary>Each override in a listener or writer calls this, because .NET often calls those under a lock.
-    /// </summary>
+    /// <summary>Each override in a listener or writer calls this, because .NET often calls those under a lock. So
+    /// does each callback for native code.</summary>
     public static void Expect() => Run.Current?.ExpectsRealLocks = !Run.Current.IsFirstEdition;
 
     /// <param name="countsCancel">Sampled runs of the first edition don't switch in a token's callbacks.</param>
@@ -43,6 +44,10 @@ internal static class RealLocks
     private static bool TakesRealLock(MethodBase method)
     {
         var (type, assembly) = (method.DeclaringType!, method.Module.Assembly);
+
+        // Native code may hold any lock, and the exception that ends a run's threads can't pass through it.
+        if (method.Attributes.HasFlag(MethodAttributes.PinvokeImpl)
+            || method.IsDefined(typeof(UnmanagedCallersOnlyAttribute))) return true;
         if (RewritingEngine.IsAssemblyRewritten(assembly) || assembly == typeof(RealLocks).Assembly) return false;
 
         // These call tasks and continuations, but never under their locks.
