@@ -22,9 +22,19 @@ internal static class Hooks
 
     private static ExploredThread? Thread => ExploredThread.Current;
 
-    public static Frame Enter() => Thread?.Enter() ?? default;
+    public static Frame Enter()
+    {
+        if (Thread is { } thread) return thread.Enter();
+        var frame = new Frame { CallerMayHoldRealLock = !RealLocks.IsMethodFree };
+        RealLocks.IsMethodFree = false;
+        return frame;
+    }
 
-    public static void Return(Frame frame, bool returnsReference) => Thread?.Return(frame, returnsReference);
+    public static void Return(Frame frame, bool returnsReference)
+    {
+        if (Thread is { } thread) thread.Return(frame, returnsReference);
+        else if (!frame.CallerMayHoldRealLock) RealLocks.IsMethodFree = true;
+    }
 
     /// <summary>An async method returns or waits. It is outside its own handler here, where the exception that ends a
     /// run's threads would end the process.</summary>
@@ -118,7 +128,8 @@ internal static class Hooks
     /// work.</summary>
     private static void Switch(SharedAccess access, string? intent)
     {
-        if (access.Site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Switch(access, intent);
+        if (access.Site > 0 || Accesses.Current is { SwitchesAtCalls: true })
+            Accesses.Switch(access with { IsInFrame = true }, intent);
     }
 
     /// <summary>Widens a call's effects by its runtime target, because an interface may hide any object. Only known BCL

@@ -6,6 +6,9 @@ namespace Reference.Coyote.Runs;
 /// <param name="Owner">An object, or the name of a struct's field. Null if it is unknown.</param>
 internal readonly record struct SharedAccess(int Site, object? Owner = null, int Part = 0, bool Writes = true)
 {
+    /// <summary>Whether its method has announced its beginning with a <see cref="Frame"/>.</summary>
+    public bool IsInFrame { get; init; }
+
     public bool ConflictsWith(SharedAccess other) =>
         Owner is not null && Owner == other.Owner && Part == other.Part && (Writes || other.Writes);
 }

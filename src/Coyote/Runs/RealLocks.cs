@@ -26,6 +26,18 @@ internal static class RealLocks
     /// does each callback for native code.</summary>
     public static void Expect() => Run.Current?.ExpectsRealLocks = !Run.Current.IsFirstEdition;
 
+    /// <summary>Whether the innermost method with a <see cref="Frame"/> is known to run under no real lock. Its callers
+    /// stay the same until it returns, so one stack trace serves all its accesses.</summary>
+    [field: ThreadStatic]
+    public static bool IsMethodFree { get; set; }
+
+    public static bool MayBeHeldAt(SharedAccess? access)
+    {
+        if (!IsMethodFree || access is not { IsInFrame: true })
+            IsMethodFree = !MayBeHeldBy(new StackTrace(), countsCancel: false);
+        return !IsMethodFree;
+    }
+
     /// <param name="countsCancel">Sampled runs of the first edition don't switch in a token's callbacks.</param>
     public static bool MayBeHeldBy(StackTrace stack, bool countsCancel = true)
     {

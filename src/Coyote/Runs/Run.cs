@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
@@ -151,7 +150,7 @@ internal sealed class Run
 
         // A stack trace costs more than all else in a step, so only a switch takes one.
         if ((_access is not null || (ExpectsRealLocks && enabled.Contains(current))) && Execution is null
-            && next != current && RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)) next = current;
+            && next != current && RealLocks.MayBeHeldAt(_access)) next = current;
         (IsAlone, _access) = (enabled.Count == 1, null);
         return next;
     }
