@@ -29,9 +29,13 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     /// on a busy machine.</summary>
     private const uint HangTimeoutMs = 30_000;
 
-    private const uint WarmingRuns = 100;
+    private const uint WarmingRuns = 100, SimpleRuns = 40;
 
     private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesOfFirstRun = 2000;
+
+    /// <summary>A report can show few detours, so a run with more is worth more steps. And the name of one with many
+    /// wouldn't fit a command line.</summary>
+    private const int FewDetours = 6, ManyDetours = 200, MostShrinkingSteps = 400_000;
 
     private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
 
@@ -69,8 +73,13 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         if (failure is not { Run: { } best, IsUncontrolled: false }) return failure;
         if (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)) return failure;
 
-        var candidates = Simpler(best.Route.Detours).GetEnumerator();
-        for (int runs = 0, steps = 0; runs < ShrinkingRuns && steps < ShrinkingSteps && candidates.MoveNext(); runs++)
+        // A random run of a host switches a thousand times, which are too many to leave out one by one.
+        if (best.Route.Detours.Count > ManyDetours
+            && Try(Plan.Simple, SimpleRuns, isSample: true) is { Run: { } simple } again && again.Kind == failure.Kind)
+            (failure, best) = (again, simple);
+
+        var (original, candidates) = (failure, Simpler(best.Route.Detours).GetEnumerator());
+        for (int runs = 0, steps = 0; runs < ShrinkingRuns && steps < MostSteps() && candidates.MoveNext(); runs++)
         {
             var other = Try(best.With(candidates.Current), mostSteps: (uint)(2 * best.Route.Steps + SpareSteps));
             steps += _last?.Route.Steps ?? 0;
@@ -79,7 +88,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
                 && run.Route.Detours.Count < best.Route.Detours.Count)
                 (failure, best, candidates) = (other, run, Simpler(run.Route.Detours).GetEnumerator());
         }
-        return failure;
+        return best.Route.Detours.Count > ManyDetours ? original : failure;
+
+        int MostSteps() => best.Route.Detours.Count > FewDetours ? MostShrinkingSteps : ShrinkingSteps;
     }
 
     /// <summary>A package takes other steps while its static caches and pools are empty. So if a replay passes, some

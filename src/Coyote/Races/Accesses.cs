@@ -11,7 +11,8 @@ namespace Reference.Coyote.Races;
 /// at its first accesses, and then ever more rarely.</remarks>
 internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
 {
-    private const int Sites = 4096, PageSize = 64, FirstAccesses = 32, MostSwitches = 10_000, MostSwitchesAlone = 2000;
+    private const int Sites = 4096, PageSize = 64, FirstAccesses = 32, LongTurn = 1000;
+    private const int MostSwitches = 10_000, MostSwitchesAlone = 2000;
 
     /// <summary>In any run, a site switches at least this often. Otherwise a task could spin on a flag for ever.
     /// </summary>
@@ -82,11 +83,13 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     }
 
     /// <summary>Decides whether this access is a step. What a task does while no other can run, such as starting a
-    /// host, is counted apart, so that it doesn't use up the steps for a later race.</summary>
+    /// host, is counted apart, so that it doesn't use up the steps for a later race. So is a long turn in a
+    /// package, during which priorities keep the others waiting.</summary>
     public bool Chooses(int site, bool isWanted)
     {
         owner.Site = site;
-        var isAlone = owner.IsAlone && !owner.IsFirstEdition;
+        var isAlone = !owner.IsFirstEdition
+            && (owner.IsAlone || (owner.StepsInTurn > LongTurn && SharedAccess.IsInPackage(site)));
         var (page, index) = Math.DivRem((site & (Sites - 1)) + (isAlone ? Sites : 0), PageSize);
         var count = ++(_pages[page] ??= new uint[PageSize])[index];
         ref var switches = ref isAlone ? ref _switchesAlone : ref _switches;

@@ -6,6 +6,7 @@ namespace Reference.Coyote.Reports;
 internal sealed class Excerpt
 {
     private const int ShortStory = 24, MostRows = 60, MostInterruptions = 12, MostThrows = 4, MostValues = 4;
+    private const int Nearby = 3;
 
     /// <summary>Conflicts leave the rest of the rows to their surroundings.</summary>
     private const int MostWithConflicts = 44;
@@ -19,7 +20,8 @@ internal sealed class Excerpt
     public Excerpt(Story story, string bug)
     {
         var told = story.Rows.ToList();
-        var interrupted = told.Where(row => row.IsInterrupted).TakeLast(MostInterruptions).ToList();
+        var interrupted = told.Where(row => row.IsInterrupted).OrderBy(row => row.Place.Method is null)
+            .TakeLast(MostInterruptions).ToList();
 
         // Cleaning up after the failure may throw other exceptions.
         var throws = told.Where(row => row.Throws).Reverse().DistinctBy(row => (row.Place, row.Remark))
@@ -30,8 +32,7 @@ internal sealed class Excerpt
             .. interrupted.SelectMany(row => told.Where(it => it.Number > row.Number && it.Who == row.Who).Take(1)),
             told[^1],
         ];
-        var conflicts = story.Flow.Conflicts.Reverse().OrderBy(it => RankOf(it.Later))
-            .ThenBy(it => Math.Min(Distance(it.Earlier), Distance(it.Later))).ToList();
+        var conflicts = story.Flow.Conflicts.Reverse().Where(IsLikely).OrderBy(IsInPackage).ThenBy(Distance).ToList();
         _shared = [.. conflicts.Select(it => it.Later.Variable)];
         _conflicting = conflicts.SelectMany(it => new[] { it.Earlier, it.Later }).ToLookup(usage => usage.Row);
 
@@ -92,13 +93,17 @@ internal sealed class Excerpt
     private bool SaysSomething(Row row) => row.Place.Method is null || row.Remark is not (null or Story.GoesOn)
         || _conflicting.Contains(row) || _turningPoints.Contains(row);
 
-    /// <summary>The user's own lines come first. Last come the fields of a package's structs, which are told apart only
-    /// by their names.</summary>
-    private static int RankOf(Usage usage) =>
-        usage.Row.Place.Method is null ? 0 : usage.Variable.Owner is string ? 2 : 1;
+    private static bool IsInPackage(Conflict conflict) => RowsOf(conflict).Any(row => row.Place.Method is not null);
+
+    /// <summary>The fields of structs are told apart only by their names, so in packages most such conflicts are none.
+    /// </summary>
+    private bool IsLikely(Conflict conflict) =>
+        conflict.Later.Variable.Owner is not string || !IsInPackage(conflict) || Distance(conflict) <= Nearby;
 
     private bool OnlyGoesOn(Row row, Row before) => row.Remark == Story.GoesOn && row.Place == before.Place
         && row.Who?.Owner == before.Who?.Owner && !ValuesOf(row).Any();
+
+    private long Distance(Conflict conflict) => Math.Min(Distance(conflict.Earlier), Distance(conflict.Later));
 
     /// <summary>How far a usage is from the nearest turning point of its own task.</summary>
     private long Distance(Usage usage) => _turningPoints.Min(

@@ -17,7 +17,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
     private readonly Dictionary<(string Type, int Position), VariableDefinition> _operands = [];
     private readonly HashSet<Instruction> _loadsByAddress = [];
 
-    private int _site = (int)body.Method.MetadataToken.RID * 61, _laterSite = (int)body.Method.MetadataToken.RID * -61;
+    private int _site = FirstSiteOf(body.Method), _laterSite = -FirstSiteOf(body.Method);
     private VariableDefinition? _frame;
 
     private VariableDefinition Frame =>
@@ -189,6 +189,9 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
             CallTo(typeof(Monitors), nameof(Monitors.OfType)),
         ];
     }
+
+    private static int FirstSiteOf(MethodDefinition method) =>
+        (int)method.MetadataToken.RID * 61 + (method.Module.HasSymbols ? 0 : SharedAccess.FirstSiteOfPackages);
 
     private Instruction Site() => Create(OpCodes.Ldc_I4, _site++);
 

@@ -6,8 +6,12 @@ namespace Reference.Coyote.Runs;
 /// <param name="Owner">An object, or the name of a struct's field. Null if it is unknown.</param>
 internal readonly record struct SharedAccess(int Site, object? Owner = null, int Part = 0, bool Writes = true)
 {
+    public const int FirstSiteOfPackages = 1 << 30;
+
     /// <summary>Whether its method has announced its beginning with a <see cref="Frame"/>.</summary>
     public bool IsInFrame { get; init; }
+
+    public static bool IsInPackage(int site) => Math.Abs(site) >= FirstSiteOfPackages;
 
     public bool ConflictsWith(SharedAccess other) =>
         Owner is not null && Owner == other.Owner && Part == other.Part && (Writes || other.Writes);

@@ -18,7 +18,7 @@ internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
 
     private TimeSpan _stride = FirstStride;
     private long _effort, _reads;
-    private bool _hasLongLoop;
+    private int _fairFor;
 
     /// <inheritdoc cref="Plan.Spins"/>
     public ImmutableSortedSet<TimeSpan> Spins { get; private set; } = spins;
@@ -30,12 +30,14 @@ internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
     public bool IsOutOfPatience(TimeSpan length) =>
         _effort >= LaterPatience && (_effort >= FirstPatience / (Spins.Count + 1) || Spins.Contains(length));
 
-    /// <summary>Whether a task that had to wait much longer for its turn could miss a timeout.</summary>
-    public bool NeedsFairness => _hasLongLoop || !Spins.IsEmpty || _effort > FirstPatience / 2;
+    /// <summary>Whether a task that had to wait much longer for its turn could miss a timeout. A long loop
+    /// counts only for a while, because the start of a host has some.</summary>
+    public bool NeedsFairness => _fairFor > 0 || !Spins.IsEmpty || _effort > FirstPatience / 2;
 
     public long Reads => _reads;
 
-    public void Spend(int effort) => (_effort, _hasLongLoop) = (_effort + effort, _hasLongLoop || effort == OfLongLoop);
+    public void Spend(int effort) =>
+        (_effort, _fairFor) = (_effort + effort, effort == OfLongLoop ? LaterPatience : Math.Max(0, _fairFor - effort));
 
     public void Read()
     {

@@ -60,6 +60,9 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>The runs of an exhaustive search, whose detours are their decisions.</summary>
     public static Plan Exhaustive { get; } = new(All, LastCoarseSeed + 1);
 
+    /// <summary>The first of the runs that look for a known failure again, with few switches.</summary>
+    public static Plan Simple { get; } = new(Race, 3 * LastCoarseSeed + 1);
+
     public bool IsExhaustive => Strategy == All;
 
     public bool HasPriorities => Strategy is Pct or Pos or Race;

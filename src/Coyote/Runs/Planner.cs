@@ -3,7 +3,10 @@ namespace Reference.Coyote.Runs;
 /// <summary>Completes the plans of one test's sampled runs with what the runs so far have shown.</summary>
 internal sealed class Planner
 {
-    private const int RunsPerSite = 8, Orders = 16;
+    private const int RunsPerSite = 10, Orders = 16;
+
+    /// <summary>The user's own code is the likelier place of a bug, so its sites get this many runs first.</summary>
+    private const int HeadStart = 3;
 
     /// <summary>By whether the runs look for races.</summary>
     private readonly Dictionary<bool, RunLength> _lengths = new() { [false] = default, [true] = default };
@@ -42,7 +45,7 @@ internal sealed class Planner
         _isTimed |= run.Clock?.Stalls.IsTimed == true;
         if (run is not { Plan: var plan, Strategy: { Length: var length, Conflicts: var conflicts } }) return;
         _lengths[plan.LooksForRaces] = _lengths[plan.LooksForRaces].After(length, plan.HasPriorities);
-        foreach (var site in conflicts.Sites) _racingSites.TryAdd(site, 0);
+        foreach (var site in conflicts.Sites) _racingSites.TryAdd(site, SharedAccess.IsInPackage(site) ? HeadStart : 0);
         if (plan.Preemption is var (order, choice) && length.Choices <= choice)
             _ends[(plan.LooksForRaces, order)] = length.Choices;
     }

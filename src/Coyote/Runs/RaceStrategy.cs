@@ -12,10 +12,13 @@ internal sealed class RaceStrategy : Strategy
     public RaceStrategy(Plan plan) : base(plan)
     {
         // The simplest run is the likeliest: at the first visit, one task after the other runs as far as it can.
-        (_site, _mixesOthers) = (plan.Site, Below(3) == 0);
+        (_site, _visitsLeft, _stoppedFor) = (plan.Site, 1, int.MaxValue);
+        if (plan.Seed >= Plan.Simple.Seed) return;
+
+        _mixesOthers = Below(3) == 0;
         _visitsLeft = 1 + Below(_mixesOthers ? 6 : 1 + Below(2));
         _stepsLeft = Math.Max(0, Below(4) - 1);
-        _stoppedFor = _mixesOthers ? Below(plan.Length.Choices / 2) : int.MaxValue;
+        if (_mixesOthers) _stoppedFor = Below(plan.Length.Choices / 2);
     }
 
     protected override object Pick(List<object> enabled, object current, SharedAccess? access, bool isNewSite)

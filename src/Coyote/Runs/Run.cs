@@ -59,6 +59,9 @@ internal sealed class Run
     /// <summary>Whether only one operation could take the last step.</summary>
     public bool IsAlone { get; private set; }
 
+    /// <summary>How many steps the running operation has taken in a row.</summary>
+    public int StepsInTurn { get; private set; }
+
     /// <summary>Whether each switch looks for <see cref="RealLocks"/>, and not only one at an access.</summary>
     public bool ExpectsRealLocks { get; set; }
 
@@ -144,14 +147,17 @@ internal sealed class Run
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
         ForeignCalls?.PassOnOtherWork();
         if (Replacements.SpinWaits.CallerWorks) Work++;
-        Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
+
+        // While priorities keep a task waiting, no time passes, or that task would miss its timeout.
+        if (Clock is { Pace: var pace } && (pace.NeedsFairness || Strategy is not { HasPriorities: true }))
+            pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
         var next = Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current)
             ?? Strategy?.Choose(enabled, current, Site, _access, Clock?.Pace.NeedsFairness == true);
 
         // A stack trace costs more than all else in a step, so only a switch takes one.
         if ((_access is not null || (ExpectsRealLocks && enabled.Contains(current))) && Execution is null
             && next != current && RealLocks.MayBeHeldAt(_access)) next = current;
-        (IsAlone, _access) = (enabled.Count == 1, null);
+        (IsAlone, StepsInTurn, _access) = (enabled.Count == 1, next == current ? StepsInTurn + 1 : 0, null);
         return next;
     }
 

@@ -10,7 +10,7 @@ internal class Strategy(Plan plan)
 
     /// <summary>Priorities would let a task spin for ever, so they end some steps after a fair run would have.
     /// </summary>
-    private const int SpareSteps = 100;
+    private const int SpareSteps = 100, MostUnfairSteps = 25_000;
 
     private const int StepsPerSwitch = 8, FirstVisits = 2;
 
@@ -19,6 +19,9 @@ internal class Strategy(Plan plan)
     public RunLength Length { get; private set; }
 
     public Conflicts Conflicts { get; } = new();
+
+    public bool HasPriorities =>
+        plan.HasPriorities && Length.Steps <= Math.Min(2L * plan.Length.Steps + SpareSteps, MostUnfairSteps);
 
     /// <summary>By the ids of operations. A missing one is drawn when it is needed.</summary>
     protected Dictionary<ulong, double> Priorities { get; } = [];
@@ -45,9 +48,7 @@ internal class Strategy(Plan plan)
 
         var isNewSite = (_visits[site] = _visits.GetValueOrDefault(site) + 1) <= FirstVisits;
         Length = new(Length.Steps, Length.Choices + 1, Length.AtNewSites + (isNewSite ? 1 : 0));
-        return mustBeFair || Length.Steps > 2 * plan.Length.Steps + SpareSteps
-            ? Any(enabled, current)
-            : Pick(enabled, current, access, isNewSite);
+        return mustBeFair || !HasPriorities ? Any(enabled, current) : Pick(enabled, current, access, isNewSite);
     }
 
     protected virtual object Pick(List<object> enabled, object current, SharedAccess? access, bool isNewSite) =>

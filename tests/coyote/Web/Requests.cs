@@ -25,7 +25,7 @@ public class Requests
 
     [Fact]
     public void A_race_between_two_requests_is_found() =>
-        Explains(() => OrderTwice("/racy"), "Assert.Single", "_left -= count");
+        Explains(() => OrderTwice("/racy"), @"REPLAY=\S{1,1000}\s", "Assert.Single", "_left -= count");
 
     [Theory, InlineData(true), InlineData(false)]
     public async Task Runs_may_share_a_WebApplicationFactory(bool startsOutside)
