@@ -11,7 +11,7 @@ internal readonly record struct SharedAccess(int Site, object? Owner = null, int
     /// <summary>Whether its method has announced its beginning with a <see cref="Frame"/>.</summary>
     public bool IsInFrame { get; init; }
 
-    public static bool IsInPackage(int site) => Math.Abs(site) >= FirstSiteOfPackages;
+    public static bool IsInPackage(int site) => Math.Abs((long)site) >= FirstSiteOfPackages;
 
     public bool ConflictsWith(SharedAccess other) =>
         Owner is not null && Owner == other.Owner && Part == other.Part && (Writes || other.Writes);
