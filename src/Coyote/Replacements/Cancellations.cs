@@ -42,7 +42,8 @@ internal static class Cancellations
         var timer = TimerField.GetValue(self);
         if (timer is VirtualTimer old && old.Clock != Clock.Current) TimerField.SetValue(self, timer = null);
         if (timer is null && Clock.Use() is { } clock)
-            TimerField.SetValue(self, new VirtualTimer(clock, () => NotifyCancellation(self, false)));
+            using (ExecutionContext.SuppressFlow())
+                TimerField.SetValue(self, new VirtualTimer(clock, () => NotifyCancellation(self, false)));
         else if (timer is null || timer.GetType().Assembly == typeof(Source).Assembly)
             Control.ReportConcurrency($"{Name}.CancelAfter");
         self.CancelAfter(delay);

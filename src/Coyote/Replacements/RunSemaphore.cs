@@ -9,12 +9,13 @@ namespace Reference.Coyote.Replacements;
 /// while asynchronous waits are handed theirs in order.</summary>
 /// <remarks>Slots beyond the initial count are signals, and outlast the run. Slots that it still holds at its end are
 /// free again.</remarks>
-internal sealed class RunSemaphore(int count, int most) : SemaphoreSlim(count, most)
+internal sealed class RunSemaphore(SemaphoreSlim original, int count) : SemaphoreSlim(count, MostOf(original))
 {
     private static readonly ConditionalWeakTable<SemaphoreSlim, object> InitialCounts = [];
     private static readonly ConditionalWeakTable<Run, ConditionalWeakTable<SemaphoreSlim, RunSemaphore>> Copies = [];
 
     private readonly List<TaskCompletionSource<bool>> _queue = [];
+    private readonly StrongBox<bool> _isDisposed = Semaphores.IsDisposed(original);
     private int _blocked;
 
     public static SemaphoreSlim Create(int count, int most)
@@ -88,7 +89,11 @@ internal sealed class RunSemaphore(int count, int most) : SemaphoreSlim(count, m
     private bool AwaitTurn(TaskCompletionSource<bool> waiter, Deadline deadline, CancellationToken token)
     {
         Internals.PauseUntil(() => waiter.Task.IsCompleted || deadline.HasPassed || token.IsCancellationRequested);
+        var wasFirst = _queue.IndexOf(waiter) == 0;
         if (!_queue.Remove(waiter)) return true;
+
+        // Dispose drops the head of the original's queue, so that waiter believes that it is being handed a slot.
+        if (wasFirst && _isDisposed.Value) Internals.PauseUntil(() => false);
         token.ThrowIfCancellationRequested();
         return false;
     }
@@ -97,7 +102,7 @@ internal sealed class RunSemaphore(int count, int most) : SemaphoreSlim(count, m
     {
         var initial = (int)InitialCounts.GetOrAdd(real, real.CurrentCount);
         var atStart = Math.Max(initial, real.CurrentCount);
-        var copy = new RunSemaphore(atStart, MostOf(real));
+        var copy = new RunSemaphore(real, atStart);
         run.Ended += () =>
         {
             var added = Math.Max(initial, copy.CurrentCount) - atStart;

@@ -15,14 +15,15 @@ internal static class Semaphores
         RunSemaphore.Of(self)?.CurrentCount ?? FallbackSemaphores.CountOf(self);
 
     public static WaitHandle get_AvailableWaitHandle(this SemaphoreSlim self) =>
-        Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim.get_AvailableWaitHandle(
-            IsDisposed(self).Value ? self : RunSemaphore.Of(self) ?? self);
+        Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim.get_AvailableWaitHandle(InRun(self));
 
     public static void Wait(this SemaphoreSlim self) => Wait(self, -1, default);
 
     public static void Wait(this SemaphoreSlim self, CancellationToken cancellation) => Wait(self, -1, cancellation);
 
-    public static bool Wait(this SemaphoreSlim self, int timeout) => Wait(self, timeout, default);
+    /// <summary>The overloads with only a number don't refuse one below -1, and don't wait then either.</summary>
+    public static bool Wait(this SemaphoreSlim self, int timeout) =>
+        timeout < -1 ? InRun(self).Wait(timeout) : Wait(self, timeout, default);
 
     public static bool Wait(this SemaphoreSlim self, TimeSpan timeout) => Wait(self, Ms(timeout), default);
 
@@ -45,7 +46,8 @@ internal static class Semaphores
     public static Task WaitAsync(this SemaphoreSlim self, CancellationToken cancellation) =>
         WaitAsync(self, -1, cancellation);
 
-    public static Task<bool> WaitAsync(this SemaphoreSlim self, int timeout) => WaitAsync(self, timeout, default);
+    public static Task<bool> WaitAsync(this SemaphoreSlim self, int timeout) =>
+        timeout < -1 ? InRun(self).WaitAsync(timeout) : WaitAsync(self, timeout, default);
 
     public static Task<bool> WaitAsync(this SemaphoreSlim self, TimeSpan timeout) =>
         WaitAsync(self, Ms(timeout), default);
@@ -74,6 +76,9 @@ internal static class Semaphores
         return before;
     }
 
+    private static SemaphoreSlim InRun(SemaphoreSlim self) =>
+        IsDisposed(self).Value ? self : RunSemaphore.Of(self) ?? self;
+
     /// <summary>A call that must fail goes to the real semaphore, which has the right exception.</summary>
     private static bool MustFail(SemaphoreSlim self, bool hasBadArgument) =>
         (hasBadArgument || IsDisposed(self).Value) && Run.Current is { IsFirstEdition: false };
@@ -83,5 +88,5 @@ internal static class Semaphores
         timeout.TotalMilliseconds > int.MaxValue ? int.MaxValue : Deadline.Ms(timeout);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_lockObjAndDisposed")]
-    private static extern ref StrongBox<bool> IsDisposed(SemaphoreSlim semaphore);
+    internal static extern ref StrongBox<bool> IsDisposed(SemaphoreSlim semaphore);
 }

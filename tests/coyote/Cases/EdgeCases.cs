@@ -43,6 +43,8 @@ public class EdgeCases
         Call(() => new SemaphoreSlim(1).AvailableWaitHandle.WaitOne(0)),
         Call(() => new SemaphoreSlim(1, 1).Release()),
         Call(() => new SemaphoreSlim(1).Wait(Month)),
+        Call(() => new SemaphoreSlim(0).Wait(-2)),
+        Call(() => new SemaphoreSlim(0).WaitAsync(-2)),
         Call(() => new SemaphoreSlim(1).WaitAsync(TimeSpan.MaxValue)),
         Call(() => { using var gate = new ReaderWriterLockSlim(); gate.EnterReadLock(); }),
         Call(() => new Barrier(0).SignalAndWait()),

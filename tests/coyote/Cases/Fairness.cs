@@ -25,6 +25,16 @@ public class Fairness
     });
 
     [Fact]
+    public void Dispose_right_after_Cancel_can_leave_a_WaitAsync_hanging() => FailsInBothSearches("Deadlock", () =>
+    {
+        var (gate, source) = (new SemaphoreSlim(0), new CancellationTokenSource());
+        var wait = gate.WaitAsync(source.Token);
+        source.Cancel();
+        gate.Dispose();
+        return Task.WhenAny(wait);
+    });
+
+    [Fact]
     public Task A_waiting_writer_of_a_ReaderWriterLockSlim_holds_back_new_readers() => Passes(() =>
     {
         var (gate, hasEntered) = (new ReaderWriterLockSlim(), true);

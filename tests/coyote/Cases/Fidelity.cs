@@ -44,7 +44,7 @@ public class Fidelity
     {
         var semaphore = new SemaphoreSlim(1);
         Assert.Throws<ArgumentOutOfRangeException>(() => semaphore.Release(0));
-        Assert.Throws<ArgumentOutOfRangeException>(() => semaphore.Wait(-2));
+        Assert.Throws<ArgumentOutOfRangeException>(() => semaphore.Wait(-2, default));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => semaphore.WaitAsync(0, new(true)));
         semaphore.Dispose();
         Assert.Throws<ObjectDisposedException>(() => semaphore.Release());

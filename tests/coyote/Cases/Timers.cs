@@ -54,6 +54,16 @@ public class Timers
     });
 
     [Fact]
+    public Task CancelAfter_passes_on_no_AsyncLocal() => Passes(async () =>
+    {
+        var (local, seen) = (new AsyncLocal<int> { Value = 1 }, new TaskCompletionSource<int>());
+        var source = new CancellationTokenSource();
+        source.Token.UnsafeRegister(_ => seen.SetResult(local.Value), null);
+        source.CancelAfter(1);
+        Assert.Equal(0, await seen.Task);
+    });
+
+    [Fact]
     public Task A_PeriodicTimer_resumes_its_waiter_inline() => Passes(() =>
     {
         var timer = new PeriodicTimer(Hour);
