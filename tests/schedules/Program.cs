@@ -19,20 +19,30 @@ internal static class Program
     {
         var (seed, count) = (Number(args[0]), Number(args[1]));
         var (compared, differences) = (0, 0);
-        HashSet<string> known = [];
-        for (; compared < count; seed = unchecked(seed + 1) & int.MaxValue)
-        {
-            var program = GeneratedProgram.Of(seed);
-            if (!known.Add($"{program}")) continue;
-            var (isCompared, difference) = await CompareAsync(program, isAlsoUnreduced: seed % UnreducedShare == 0);
-            if (isCompared) compared++;
-            if (difference is null) continue;
-            Console.WriteLine($"{seed}: {program}\n  {difference}");
-            differences++;
-        }
+        HashSet<string> known = [], large = [];
+        for (; compared < count; seed = unchecked(seed + 1) & int.MaxValue) await Check(GeneratedProgram.Of(seed));
         Console.WriteLine($"{compared} programs, {differences} differences. "
-            + $"{known.Count - compared} others had more than {MostRuns} schedules.");
+            + $"{large.Count} others, or parts of them, had more than {MostRuns} schedules.");
         return differences == 0 ? 0 : 1;
+
+        async Task Check(GeneratedProgram program)
+        {
+            if (compared == count || !known.Add($"{program}")) return;
+            var (isCompared, difference) = HasLargePart(program) ? (false, null)
+                : await CompareAsync(program, isAlsoUnreduced: seed % UnreducedShare == 0);
+            if (difference is not null)
+            {
+                Console.WriteLine($"{seed}: {program}\n  {difference}");
+                differences++;
+            }
+            if (isCompared) compared++;
+            else if (large.Add($"{program}"))
+                foreach (var part in program.Smallest) await Check(part);
+        }
+
+        bool HasLargePart(GeneratedProgram program) =>
+            program.Smaller.Any(part => large.Contains($"{part}") || HasLargePart(part))
+            || program.Smallest.Any(part => large.Contains($"{part}"));
     }
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
