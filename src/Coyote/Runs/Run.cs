@@ -28,7 +28,7 @@ internal sealed class Run
         if (plan is { IsFirstEdition: false, IsExhaustive: false, Detours: null }) Strategy = Strategy.Of(plan);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
-        if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
+        if ((plan.HasClock || !plan.IsFirstEdition) && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
         {
             Clock = new(runtime, Story, new(plan.Spins), new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
