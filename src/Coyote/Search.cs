@@ -12,10 +12,14 @@ namespace Reference.Coyote;
 /// <summary>A failed run, with Coyote's words for its bug.</summary>
 internal sealed record Failure(Plan Plan, string Bug, Run? Run)
 {
+    /// <summary>All assertions of one kind throw in the same line of their library.</summary>
+    private const string LineOfUser =
+        @"\n +at (?!Xunit\.|NUnit\.|Shouldly\.|\w+Assertions\.|Microsoft\.VisualStudio\.).*(?<line>:line \d+)";
+
     /// <summary>What stays of a bug in another order: its first line without numbers, and where it was thrown.
     /// </summary>
     public string Kind => Bug.StartsWith("Deadlock", StringComparison.Ordinal) ? "Deadlock"
-        : Regex.Replace(Bug.Split('\n')[0], @"\d+", "") + Regex.Match(Bug, @":line \d+").Value;
+        : Regex.Replace(Bug.Split('\n')[0], @"\d+", "") + Regex.Match(Bug, LineOfUser).Groups["line"].Value;
 
     public bool HasHung => Bug.StartsWith("Potential deadlock", StringComparison.Ordinal);
 

@@ -90,6 +90,20 @@ public class Reports
         Explains(async () => await Task.WhenAll(new Task(() => { })), "Deadlock", "the test waits for Task.WhenAll");
 
     [Fact]
+    public void Shrinking_keeps_to_the_assertion_that_has_failed()
+    {
+        var lost = 0;
+        Explains(async () =>
+        {
+            Assert.Equal(0, lost);
+            var count = 0;
+            await Twice(() => count++);
+            lost = 2 - count;
+            Assert.Equal(2, count);
+        }, "Expected: 2");
+    }
+
+    [Fact]
     public void An_exception_has_plain_names_and_a_marked_row()
     {
         var report = Explains(async () => await Use(new(1, 1)),
