@@ -74,14 +74,24 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
     public Failure Shrink(Failure failure)
     {
-        if (failure is not { Run: { } best, IsUncontrolled: false }) return failure;
+        if (failure is not { Run: { } run, IsUncontrolled: false }) return failure;
         if (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)) return failure;
 
         // A random run of a host switches a thousand times, which are too many to leave out one by one.
-        if (best.Route.Detours.Count > ManyDetours
-            && Try(Plan.Simple, SimpleRuns, isSample: true) is { Run: { } simple } again && again.Kind == failure.Kind)
-            (failure, best) = (again, simple);
+        var isFirst = Runs == 1;
+        var simple = run.Route.Detours.Count > ManyDetours ? Same(Try(Plan.Simple, SimpleRuns, isSample: true)) : null;
+        var shrunk = WithFewerDetours(simple ?? failure);
 
+        // The first run fills the static caches of packages, so its detours may fit no later run.
+        return isFirst && shrunk == failure && run.Route.Detours.Count > FewDetours && RewrittenPackageAttribute.IsOnAny
+            && Same(Sample(SimpleRuns)) is { } later ? WithFewerDetours(later) : shrunk;
+
+        Failure? Same(Failure? other) => other is { Run: not null } && other.Kind == failure.Kind ? other : null;
+    }
+
+    private Failure WithFewerDetours(Failure failure)
+    {
+        var best = failure.Run!;
         var (original, candidates) = (failure, Simpler(best.Route.Detours).GetEnumerator());
         for (int runs = 0, steps = 0; runs < ShrinkingRuns && steps < MostSteps() && candidates.MoveNext(); runs++)
         {
