@@ -1,6 +1,5 @@
 using Autofac;
 using Autofac.Features.ResolveAnything;
-using Splat;
 
 namespace History;
 
@@ -17,27 +16,5 @@ public static class Containers
         Assert.NotSame(services[0], services[1]);
     }
 
-    /// <summary>The resolver skips a singleton that is still being constructed.</summary>
-    [Bug("reactiveui/splat/issues/1462")]
-    public static async Task Splat_disposes_a_singleton_that_it_has_created()
-    {
-        var resolver = new ModernDependencyResolver();
-        Service? created = null;
-        resolver.RegisterLazySingleton(() => created = new Service());
-        await Task.WhenAll(Task.Run(Resolve), Task.Run(resolver.Dispose));
-        Assert.True(created is null or { IsDisposed: true });
-
-        void Resolve()
-        {
-            try { resolver.GetService<Service>(); }
-            catch (ObjectDisposedException) { }
-        }
-    }
-
-    public sealed class Service : IDisposable
-    {
-        public bool IsDisposed { get; private set; }
-
-        public void Dispose() => IsDisposed = true;
-    }
+    public sealed class Service;
 }

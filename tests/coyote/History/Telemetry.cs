@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using log4net.Appender;
 using log4net.Core;
+using log4net.Filter;
 using log4net.Repository.Hierarchy;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,6 +22,16 @@ public static class Telemetry
         Assert.Equal(2, appender.GetEvents().Length);
 
         void Log() => hierarchy.GetLogger("Orders").Log(typeof(Telemetry), Level.Info, "placed", null);
+    }
+
+    /// <summary>The chain is cleared between the check of its head and the use of its tail.</summary>
+    [Bug("apache/logging-log4net/commit/9dd998ab")]
+    public static async Task Log4net_adds_a_filter_during_ClearFilters()
+    {
+        var (appender, filter) = (new MemoryAppender(), new DenyAllFilter());
+        appender.AddFilter(new LevelMatchFilter());
+        await Task.WhenAll(Task.Run(() => appender.AddFilter(filter)), Task.Run(appender.ClearFilters));
+        Assert.True(appender.FilterHead is null || appender.FilterHead == filter);
     }
 
     /// <summary>A whole update comes between the check that a point is idle and its reclamation.</summary>
