@@ -17,6 +17,10 @@ internal sealed class Story(long mostLines)
 
     private readonly Dictionary<object, Activity> _onOperation = [];
     private readonly HashSet<Activity> _suspended = [];
+
+    /// <summary>Those that have completed a task, and whose thread now runs its continuation.</summary>
+    private readonly HashSet<Activity> _lending = [];
+
     private readonly HashSet<Exception> _thrown = [];
     private Activity? _running;
     private (Activity Who, bool CanGoOn)? _atStep;
@@ -66,6 +70,7 @@ internal sealed class Story(long mostLines)
         if (activity != _running) _onOperation[activity.Operation] = _running = activity;
         if (activity.IsOvertaken) Add(NewRow(activity), GoesOn);
         activity.IsOvertaken = false;
+        _lending.Remove(activity);
     }
 
     public void Reach(Activity activity, Place place)
@@ -102,6 +107,7 @@ internal sealed class Story(long mostLines)
 
     public void Resume(Activity activity, object operation)
     {
+        if (ActiveOn(operation) is { } lender) _lending.Add(lender);
         activity.Resume(operation);
         _onOperation[operation] = activity;
         _suspended.Remove(activity);
@@ -144,7 +150,9 @@ internal sealed class Story(long mostLines)
         if (_atStep is { CanGoOn: false }) Overtake();
         HasEnded = true;
         var blocked = _onOperation.Where(on => !hasEnded(on.Key) && on.Value.Operation == on.Key);
-        Unfinished.AddRange(_suspended.Concat(blocked.Select(on => on.Value)).GroupBy(activity => activity.Owner)
+        _lending.RemoveWhere(lender => hasEnded(lender.Operation));
+        foreach (var lender in _lending) lender.Wanted = "a continuation that it runs inline";
+        Unfinished.AddRange(_suspended.Concat(blocked.Select(on => on.Value)).Concat(_lending).GroupBy(it => it.Owner)
             .OrderBy(task => task.Key.Number).Select(task => task.MaxBy(activity => activity.Number)!));
     }
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Caching.Memory;
 
 namespace Cases;
 
-public class PackageReports
+public class ReportedCallers
 {
     [Fact]
     public void A_report_names_the_methods_of_a_package_in_which_tasks_meet() => Explains(async () =>
@@ -10,7 +10,20 @@ public class PackageReports
         using var cache = new MemoryCache(new MemoryCacheOptions());
         await Task.WhenAll(Task.Run(() => cache.Get("key")), Task.Run(cache.Dispose));
     }, @"in MemoryCache\.Dispose .*wrote _disposed = true",
-        @"PackageReports\.cs:\d+ +in MemoryCache\.CheckDisposed .*read _disposed = true");
+        @"ReportedCallers\.cs:\d+ +in MemoryCache\.CheckDisposed .*read _disposed = true");
+
+    [Fact]
+    public void A_deadlock_shows_the_task_whose_thread_a_continuation_blocks() => Explains(async () =>
+    {
+        TaskCompletionSource first = new(), second = new();
+        _ = Task.Run(() =>
+        {
+            first.SetResult();
+            second.SetResult();
+        });
+        await first.Task.ConfigureAwait(false);
+        second.Task.Wait();
+    }, @"task 1 waits for a continuation that it runs inline .*first\.SetResult");
 
     [Fact]
     public void A_callback_belongs_to_the_task_that_calls_it() => Explains(async () =>
