@@ -9,48 +9,75 @@ using static Reference.Coyote.Runs.Internals;
 namespace Reference.Coyote.Suites;
 
 /// <summary>Finds the background work that a test has started for a shared object, and that has ended with its run.
-/// Such work is unfinished after the test's first run, and no later run starts it again.</summary>
+/// Such work is unfinished after the test's first run, no later run starts it again, and its object lives on.</summary>
 internal sealed class LostWorkers(string test)
 {
-    /// <summary>The classes that have lost a worker in this process, and the tests that had started it.</summary>
-    private static readonly Dictionary<Type, string> Known = [];
+    private static readonly List<Work> Known = [];
 
-    private HashSet<MemberInfo>? _suspects;
+    private List<Work>? _suspects;
     private bool _hasRepeated;
 
-    public static bool Exist => Known.Count > 0;
+    private sealed record Work(MemberInfo Code, WeakReference Owner, string Test);
 
-    public bool NeedSecondRun => _suspects is { Count: > 0 } && !_hasRepeated;
+    public bool NeedSecondRun => _suspects is [_, ..] && !_hasRepeated;
+
+    public static bool Exist()
+    {
+        if (Known is []) return false;
+        GC.Collect();
+        Known.RemoveAll(work => !work.Owner.IsAlive);
+        return Known is not [];
+    }
 
     /// <summary>Describes the loss if the caller is inside a class that has lost a worker.</summary>
-    public static string? OfCaller() => new StackTrace().GetFrames().Select(frame => ClassOf(frame.GetMethod()))
-        .OfType<Type>().FirstOrDefault(Known.ContainsKey) is { } owner
-        ? $"It uses {owner}, whose background work has ended with a run of {Known[owner]}. Start that work in a "
-            + "fixture or a static constructor, or exclude that test."
-        : null;
+    public static string? OfCaller() => (
+        from frame in new StackTrace().GetFrames()
+        join work in Known on ClassOf(frame.GetMethod()) equals ClassOf(work.Code)
+        select $"It uses {ClassOf(work.Code)}, whose background work has ended with a run of {work.Test}. Start that "
+            + "work in a fixture or a static constructor, or exclude that test.").FirstOrDefault();
 
     /// <summary>Call this at the end of each run, before its threads unwind.</summary>
     public void Note(Run run)
     {
         _hasRepeated = _suspects is not null;
-        if (_suspects is null) _suspects = [.. WorkOf(run).Where(it => !it.HasEnded).Select(it => it.Code)];
-        else if (_suspects.Count > 0) _suspects.ExceptWith(WorkOf(run).Select(it => it.Code));
+        if (_suspects is []) return;
+        var bodies = BodiesOf(run).ToLookup(it => CodeOf(it.Body));
+        _suspects?.RemoveAll(work => bodies.Contains(work.Code));
+        _suspects ??=
+        [
+            .. from code in bodies
+               where ClassOf(code.Key) is { } type && RewritingEngine.IsAssemblyRewritten(type.Assembly)
+               from work in code
+               where !work.HasEnded
+               select new Work(code.Key, new(OwnerOf(work.Body)), test),
+        ];
     }
 
     public void Publish()
     {
-        foreach (var code in _hasRepeated ? _suspects! : []) Known.TryAdd(ClassOf(code)!, test);
+        if (_hasRepeated) Known.AddRange([.. _suspects!.Except(Known)]);
     }
 
-    private static IEnumerable<(MemberInfo Code, bool HasEnded)> WorkOf(Run run) =>
-        from work in ((IDictionary)Member(run.Runtime, "ControlledTasks")!).Keys.Cast<Task>()
-            .Select(task => (Code: CodeOf(task), task.IsCompleted))
-            .Concat(run.Threads.Select(thread => (Code: (MemberInfo?)thread.Body.Method, HasEnded(thread.Operation))))
-        where ClassOf(work.Code) is { } type && RewritingEngine.IsAssemblyRewritten(type.Assembly)
-        select (work.Code, work.Item2);
+    /// <summary>A body is a delegate or the task of an async method.</summary>
+    private static IEnumerable<(object Body, bool HasEnded)> BodiesOf(Run run) =>
+        ((IDictionary)Member(run.Runtime, "ControlledTasks")!).Keys.Cast<Task>()
+            .Select(task => (ActionOf(task) is { Target: not Task } action ? action : (object)task, task.IsCompleted))
+            .Concat(run.Threads.Select(thread => ((object)thread.Body, HasEnded(thread.Operation))));
 
-    private static MemberInfo? CodeOf(Task task) => ActionOf(task) is { Target: not Task } action ? action.Method
-        : task.GetType().GetField("StateMachine")?.FieldType;
+    private static MemberInfo? CodeOf(object body) =>
+        body is Delegate action ? action.Method : body.GetType().GetField("StateMachine")?.FieldType;
+
+    /// <summary>Finds <c>this</c>, or else the closure. Code that works on neither, and has no parameters, can only
+    /// use static fields, so its owner is something that never dies.</summary>
+    private static object? OwnerOf(object? body) => body switch
+    {
+        null => null,
+        Delegate action => OwnerOf(action.Target) ?? action.Method.DeclaringType,
+        Task => OwnerOf(Member(body, "StateMachine")),
+        _ when body.GetType().GetField("<>4__this") is { } outer => OwnerOf(outer.GetValue(body)),
+        IAsyncStateMachine when body.GetType().GetFields().All(field => field.Name is ['<', ..]) => body.GetType(),
+        _ => body,
+    };
 
     /// <summary>Skips the classes that the compiler makes for lambdas and async methods.</summary>
     private static Type? ClassOf(MemberInfo? code) => code?.DeclaringType switch

@@ -159,7 +159,7 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         if (_workers.NeedSecondRun) search.Sample(1);
         _workers.Publish();
         string? lost = null;
-        if (LostWorkers.Exist) With(Look, () => search.Sample(1));
+        if (LostWorkers.Exist()) With(Look, () => search.Sample(1));
         return lost;
 
         void Look()

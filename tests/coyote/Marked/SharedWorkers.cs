@@ -11,6 +11,7 @@ public class SharedWorkers
     private readonly Lazy<AsyncWorker> _lazyTask = new();
     private readonly ThreadWorker _ofFixture = new();
     private int _runs;
+    private bool _hasLeftWorker;
 
     [Test, Order(1)]
     public Task Explored_if_a_static_constructor_starts_a_worker() => Task.Run(() => Assert.That(Statics.IsReady));
@@ -43,7 +44,11 @@ public class SharedWorkers
         _lazyTask.Value.Ask().WaitAsync(TimeSpan.FromMilliseconds(1));
 
     [Test, Order(8)]
-    public Task Failed_by_a_deadlock_in_each_order_without_those_workers() => new TaskCompletionSource().Task;
+    public Task Explored_if_only_its_first_run_leaves_a_worker_that_nobody_shares() =>
+        Interlocked.Exchange(ref _hasLeftWorker, true) ? Task.Delay(1) : Task.FromResult(new Unshared().Hang());
+
+    [Test, Order(9)]
+    public Task Failed_by_a_deadlock_in_each_order_without_a_shared_worker() => new Unshared().Hang();
 
     [Test]
     public void Explored_and_the_process_exits_although_a_handler_waits_for_a_task_of_a_run()
@@ -59,6 +64,17 @@ public class SharedWorkers
         public static readonly ThreadWorker Thread = new();
         public static readonly AsyncWorker Task = new();
         public static readonly bool IsReady = true;
+    }
+
+    private sealed class Unshared
+    {
+        private readonly TaskCompletionSource _never = new();
+
+        public async Task Hang()
+        {
+            await Task.Yield();
+            await _never.Task;
+        }
     }
 
     private sealed class ThreadWorker
