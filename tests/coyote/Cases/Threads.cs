@@ -86,8 +86,9 @@ public class Threads
     public void Monitor_TryEnter_can_fail_although_the_holder_touches_nothing() =>
         FailsInBothSearches("Assert.True", () => Twice(() =>
         {
-            Assert.True(Monitor.TryEnter(typeof(Threads)));
-            Monitor.Exit(typeof(Threads));
+            object gate = typeof(Threads);
+            Assert.True(Monitor.TryEnter(gate));
+            Monitor.Exit(gate);
         }));
 
     [Fact]

@@ -11,13 +11,12 @@ internal static class Verdicts
         return Task.Run(test);
     }
 
-    public static void Fails(string reason, Func<Task> test) =>
-        Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => CoyoteTest.Run(test)).Message);
+    public static void Fails(string reason, Func<Task> test) => FailsWith(reason, () => CoyoteTest.Run(test));
 
     public static void FailsInBothSearches(string reason, Func<Task> test)
     {
         Fails(reason, test);
-        Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => CoyoteTest.Explore(test)).Message);
+        FailsWith(reason, () => CoyoteTest.Explore(test));
     }
 
     /// <summary>The test fails with a report that has these patterns, in this order.</summary>
@@ -29,4 +28,8 @@ internal static class Verdicts
     }
 
     public static Task Twice(Action action) => Task.WhenAll(Task.Run(action), Task.Run(action));
+
+    /// <summary>A report may quote the line of the test that gives the reason, which mustn't count.</summary>
+    private static void FailsWith(string reason, Action search) =>
+        Assert.Contains(reason, Assert.Throws<InvalidOperationException>(search).Message.Replace($"(\"{reason}", ""));
 }
