@@ -35,7 +35,7 @@ internal sealed record GeneratedProgram(Script One, Script? Two, Script? Three, 
             IsLong = one.IsLong || other.IsLong,
         };
 
-    private bool IsInline { get; init; }
+    public bool IsInline { get; private init; }
 
     private Statement[][] Tasks { get; init; } = [];
 

@@ -12,6 +12,9 @@ internal static class Program
 {
     private const int MostRuns = 200, UnreducedRuns = 200, SampledRuns = 13, RealRuns = 24;
 
+    /// <summary>A statement that is too large in any program gets this many runs, once.</summary>
+    private const int MostRunsOnce = 4000;
+
     /// <summary>The search without reduction takes most of the time, so only one in so many programs gets it.</summary>
     private const int UnreducedShare = 16;
 
@@ -19,7 +22,7 @@ internal static class Program
     {
         var (seed, count) = (Number(args[0]), Number(args[1]));
         var (compared, differences) = (0, 0);
-        HashSet<string> known = [], large = [];
+        HashSet<string> known = [], large = [], inlined = [];
         for (; compared < count; seed = unchecked(seed + 1) & int.MaxValue) await Check(GeneratedProgram.Of(seed));
         Console.WriteLine($"{compared} programs, {differences} differences. "
             + $"{large.Count} others, or parts of them, had more than {MostRuns} schedules.");
@@ -28,8 +31,9 @@ internal static class Program
         async Task Check(GeneratedProgram program)
         {
             if (compared == count || !known.Add($"{program}")) return;
+            var runs = program.IsInline && inlined.Add($"{program.One}") ? MostRunsOnce : MostRuns;
             var (isCompared, difference) = HasLargePart(program) ? (false, null)
-                : await CompareAsync(program, isAlsoUnreduced: seed % UnreducedShare == 0);
+                : await CompareAsync(program, runs, isAlsoUnreduced: seed % UnreducedShare == 0);
             if (difference is not null)
             {
                 Console.WriteLine($"{seed}: {program}\n  {difference}");
@@ -48,11 +52,11 @@ internal static class Program
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
     private static async Task<(bool IsCompared, string? Difference)> CompareAsync(
-        GeneratedProgram program, bool isAlsoUnreduced)
+        GeneratedProgram program, int runs, bool isAlsoUnreduced)
     {
         try
         {
-            var (all, result) = Explore(program, new(MostRuns, null, Trees: Trees.Unbounded));
+            var (all, result) = Explore(program, new(runs, null, Trees: Trees.Unbounded));
             if (!result.IsComplete) return (false, null);
             HashSet<string> sampled = [];
             CoyoteTest.Run(async () => sampled.Add(await program.RunAsync()), SampledRuns, StallsOf(program));
