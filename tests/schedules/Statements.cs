@@ -194,12 +194,12 @@ internal static partial class Statements
             new("immutable Count", (s, _) => s.Immutable.Count),
         ],
         [
-            ReadX, SetY,
+            ReadX, Set,
             new("Mutex", (s, n) => UnderMutex(s, n, Timeout.Infinite)),
             new("Mutex 0", (s, n) => UnderMutex(s, n, 0)),
             new("SpinLock", (s, n) => UnderSpinLock(s, n, Timeout.Infinite)),
             new("SpinLock 0", (s, n) => UnderSpinLock(s, n, 0)),
-            new("SpinUntil", (s, _) => { SpinWait.SpinUntil(() => s.Y != 0); return s.X; }) { Release = SetY },
+            new("SpinUntil", (s, _) => { SpinWait.SpinUntil(() => s.Event.IsSet); return s.X; }) { Release = Set },
             new("SpinUntil 1 ms", (s, _) => SpinWait.SpinUntil(() => s.X != 0, 1) ? 1 : 0),
         ],
         [
