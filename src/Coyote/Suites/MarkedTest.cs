@@ -26,6 +26,9 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     /// <summary>A test may name a database or a folder by a GUID, so not even another process may repeat it.</summary>
     private static int _lastSalt = Random.Shared.Next();
 
+    /// <summary>A test may spin on purpose until a shorter timer expires.</summary>
+    private static readonly TimeSpan ShortestTimeout = TimeSpan.FromSeconds(1);
+
     private readonly Stopwatch _clock = new();
     private readonly LostWorkers _workers = new(lifecycle.DisplayName);
     private (string Verdict, string Reason) _outcome = ("failed", "");
@@ -103,13 +106,18 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
             _outcome = ("excluded", $"It calls {nameof(CoyoteTest)} itself.");
         }
         else if (settings.Strict) Fail();
-        else if (IsUncontrolled(failure) || IsTooLong(failure))
+        else if (IsVerdictOfCoyote(failure)) Fail();
+        else if (IsUncontrolled(failure))
         {
-            var loss = failure.HasHung || IsTooLong(failure) ? null : LostWorkerIn(search);
+            var loss = failure.HasHung ? null : LostWorkerIn(search);
             if (loss is null) RunPlainly();
             GiveUp(loss ?? Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
         }
-        else if (IsVerdictOfCoyote(failure)) Fail();
+        else if (IsTooLong(failure))
+        {
+            RunPlainly();
+            GiveUp($"It works too long for one run, or for its own timeout. {Report.Tidy(failure.Bug)}");
+        }
         else if (failure is { Run.HasCollectedGarbage: true, Kind: not "Deadlock" })
         {
             RunPlainly();
@@ -118,7 +126,9 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         }
         else if (search.Runs > 2 || PassesSometimes(search))
         {
-            if (With(Probe.WaitForRealThreads, () => Recurs(failure, search))) Fail();
+            // A race in the first use of a static field can't recur, whereas a real thread would be late again.
+            if (With(Probe.WaitForRealThreads, () => Recurs(failure, search))
+                || (isFirst && search.Sample(Probes, Overtime) is null)) Fail();
             RunPlainly();
             GiveUp("A run has failed, but none does if threads outside the run get time, so it may depend on those. "
                 + Report.Tidy(failure.Bug));
@@ -144,10 +154,12 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     private static bool IsUncontrolled(Failure failure) =>
         failure.IsUncontrolled || failure.Bug.StartsWith("Executing thread", StringComparison.Ordinal);
 
-    /// <summary>The limit of steps shows a livelock only if other runs have needed far fewer.</summary>
+    /// <summary>The limit of steps shows a livelock only if other runs have needed far fewer. The same goes for a
+    /// timeout that has expired because the clock took long work for a spin.</summary>
     private bool IsTooLong(Failure failure) => failure.Bug.StartsWith(Probe.TooLong, StringComparison.Ordinal)
-        || (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
-            && !(_mostSteps * LivelockFactor < failure.Run?.Route.Steps));
+        || (!(_mostSteps * LivelockFactor < failure.Run?.Route.Steps)
+            && (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
+                || failure.Run?.Clock?.Pace.Spins.Max >= ShortestTimeout));
 
     /// <summary>Static caches can make a replay differ, so another failed run counts too.</summary>
     private bool Recurs(Failure failure, Search search) =>
@@ -182,10 +194,11 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     private static bool IsVerdictOfCoyote(Failure failure) =>
         failure.Bug.StartsWith("Race on", StringComparison.Ordinal);
 
-    private static bool PassesSometimes(Search search) => Plan.SeriesOf(Probes)
+    private bool PassesSometimes(Search search) => Plan.SeriesOf(Probes)
         .SelectMany(series => Enumerable.Range(0, (int)series.Runs)
             .Select(index => series.First with { Seed = series.First.Seed + (uint)index }))
-        .Prepend(Plan.SeriesOf(1).First().First with { Detours = [] }).Any(search.Passes);
+        .Prepend(Plan.SeriesOf(1).First().First with { Detours = [] })
+        .TakeWhile((_, tried) => tried == 0 || _clock.Elapsed < Budget + Overtime).Any(search.Passes);
 
     private void Conclude(Failure? failure, string verdict)
     {

@@ -1,0 +1,35 @@
+using Xunit;
+
+namespace Marked;
+
+public class LongRuns
+{
+    private static int _runs, _uses;
+
+    /// <summary>The first two runs stand for orders that end just before the clock takes their work for a spin.
+    /// </summary>
+    [Fact]
+    public void Not_explored_if_long_work_misses_its_timeout()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromHours(1));
+        Work(++_runs > 2 ? 30_000 : 5000);
+        Assert.False(timeout.IsCancellationRequested);
+    }
+
+    [Fact, UnderCoyote(Seconds = 600)]
+    public async Task Failed_by_a_livelock_that_a_timeout_ends()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromHours(1));
+        for (var sum = await new Counter(0).AddTwoInARace(); sum != 2; Work(1))
+            timeout.Token.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>It stands for a race in the lazy initialization of a static field.</summary>
+    [Fact]
+    public Task Failed_in_the_first_run_only() => Task.Run(() => Assert.NotEqual(1, ++_uses));
+
+    private static void Work(int steps)
+    {
+        for (var done = 0; done < steps;) Interlocked.Increment(ref done);
+    }
+}
