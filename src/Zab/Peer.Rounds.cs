@@ -1,7 +1,8 @@
 namespace Reference.Zab;
 
 /// <summary>Servers of older releases elect in numbered rounds, as ZooKeeper does, and count only the votes of their
-/// own round. This part gives them the numbers that they expect. No decision of this server depends on one.</summary>
+/// own round. This part gives them the numbers that they expect. No vote of this server depends on one.
+/// It also repeats who leads to a peer of any release that may have missed it.</summary>
 public partial class Peer
 {
     private const string NoRounds = "Only the subclass FastLeaderElection in Reference.Worlds calls this.";
