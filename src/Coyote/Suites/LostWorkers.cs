@@ -42,7 +42,10 @@ internal sealed class LostWorkers(string test)
         _hasRepeated = _suspects is not null;
         if (_suspects is []) return;
         var bodies = BodiesOf(run).ToLookup(it => CodeOf(it.Body));
-        _suspects?.RemoveAll(work => bodies.Contains(work.Code));
+
+        // A class whose tasks still let the test pass has lost nothing.
+        _suspects?.RemoveAll(work =>
+            bodies.Any(code => run.HasFailed ? code.Key == work.Code : ClassOf(code.Key) == ClassOf(work.Code)));
         _suspects ??=
         [
             .. from code in bodies

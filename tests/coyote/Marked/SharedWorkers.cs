@@ -10,6 +10,7 @@ public class SharedWorkers
     private readonly Lazy<ThreadWorker> _lazyThread = new();
     private readonly Lazy<AsyncWorker> _lazyTask = new();
     private readonly ThreadWorker _ofFixture = new();
+    private readonly List<Unshared> _leaked = [];
     private int _runs;
     private bool _hasLeftWorker;
 
@@ -48,6 +49,14 @@ public class SharedWorkers
         Interlocked.Exchange(ref _hasLeftWorker, true) ? Task.Delay(1) : Task.FromResult(new Unshared().Hang());
 
     [Test, Order(9)]
+    public Task Explored_if_only_its_first_run_leaves_a_task_of_an_object_that_leaks()
+    {
+        _leaked.Add(new());
+        if (_leaked is [var first]) _ = first.Hang();
+        return Unshared.Work();
+    }
+
+    [Test, Order(10)]
     public Task Failed_by_a_deadlock_in_each_order_without_a_shared_worker() => new Unshared().Hang();
 
     [Test]
@@ -69,6 +78,8 @@ public class SharedWorkers
     private sealed class Unshared
     {
         private readonly TaskCompletionSource _never = new();
+
+        public static async Task Work() => await Task.Yield();
 
         public async Task Hang()
         {
