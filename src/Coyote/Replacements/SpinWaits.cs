@@ -9,11 +9,6 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(SpinWait))]
 internal static class SpinWaits
 {
-    [ThreadStatic] private static bool _isSpinning;
-
-    /// <summary>Whether the caller's steps count, which is not so for the clock's and those of another spin.</summary>
-    internal static bool CallerWorks => !_isSpinning && !Clock.IsCaller;
-
     public static void SpinUntil(Func<bool> condition) => SpinUntil(condition, Timeout.Infinite);
 
     public static bool SpinUntil(Func<bool> condition, TimeSpan timeout) => SpinUntil(condition, Ms(timeout));
@@ -25,7 +20,7 @@ internal static class SpinWaits
             return Applies(timeout) ? Await(condition, timeout) : Theirs.SpinUntil(condition, timeout);
         using var deadline = new Deadline(timeout);
         run.Work++;
-        _isSpinning = true;
+        Run.IsSpinning = true;
         try
         {
             for (var tickMs = 1.0; ;)
@@ -37,13 +32,13 @@ internal static class SpinWaits
 
                 // A condition that reads the clock needs a timer, whose period grows so that a long wait is cheap.
                 using var tick = new Deadline(clock.Pace.Reads == reads ? Timeout.Infinite : (int)tickMs);
-                Internals.PauseUntil(() => CallerWorks || (run.Work, clock.Now) != before);
+                Internals.PauseUntil(() => Run.CallerWorks || (run.Work, clock.Now) != before);
                 if (tick.HasPassed) tickMs *= 1.05;
             }
         }
         finally
         {
-            _isSpinning = false;
+            Run.IsSpinning = false;
         }
     }
 }

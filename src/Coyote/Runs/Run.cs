@@ -46,6 +46,13 @@ internal sealed class Run
 
     public static Run? Current => _isThreadKnown ? _ofThread : Find();
 
+    /// <summary>Whether the caller is inside <c>SpinUntil</c>.</summary>
+    [field: ThreadStatic]
+    public static bool IsSpinning { get; set; }
+
+    /// <summary>Whether the caller's steps count as <see cref="Work"/>.</summary>
+    public static bool CallerWorks => !IsSpinning && !Clock.IsCaller;
+
     public ICoyoteRuntime Runtime { get; }
 
     public Route Route { get; }
@@ -146,7 +153,7 @@ internal sealed class Run
     {
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
         ForeignCalls?.PassOnOtherWork();
-        if (Replacements.SpinWaits.CallerWorks) Work++;
+        if (CallerWorks) Work++;
 
         // While priorities keep a task waiting, no time passes, or that task would miss its timeout.
         if (Clock is { Pace: var pace } && (pace.NeedsFairness || Strategy is not { HasPriorities: true }))
