@@ -99,7 +99,8 @@ public class SharedWorkers
                 Thread.Sleep(work);
                 answer.SetResult();
             }
-        }) { IsBackground = true }.Start();
+        })
+        { IsBackground = true }.Start();
 
         public Task Ask(TimeSpan work = default)
         {
