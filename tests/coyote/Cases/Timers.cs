@@ -19,7 +19,7 @@ public class Timers
     }, runs: 30);
 
     [Fact]
-    public void Elapsed_races_with_Stop() => FailsInBothSearches("Assert.False", async () =>
+    public void A_timers_Elapsed_event_races_with_Stop() => FailsInBothSearches("Assert.False", async () =>
     {
         var (isStopped, wasLate) = (false, false);
         using var timer = new System.Timers.Timer(1000) { Enabled = true };

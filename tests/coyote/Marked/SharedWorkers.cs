@@ -18,7 +18,7 @@ public class SharedWorkers
     public Task Explored_if_a_static_constructor_starts_a_worker() => Task.Run(() => Assert.That(Statics.IsReady));
 
     [Test, Order(2), UnderCoyote(Exclude = "It stands for an unmarked test.")]
-    public Task Excluded_and_the_workers_of_that_constructor_still_answer() =>
+    public Task Excluded_test_can_use_workers_that_a_static_constructor_started_in_a_run() =>
         Task.WhenAll(Statics.Thread.Ask(), Statics.Task.Ask()).WaitAsync(TimeSpan.FromMinutes(1));
 
     /// <summary>The first two runs stand for those in which the worker happens to be in time.</summary>
