@@ -10,6 +10,9 @@ namespace Reference.Integration.Clients;
 [Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class ZkCli(LocalClusterFixture fixture)
 {
+    /// <summary>Otherwise the shell can announce the connection in the midst of a command's output.</summary>
+    internal const string WaitForConnection = "-waitforconnection";
+
     [InstalledFact(Installed.ZkCli)]
     public async Task The_ZooKeeper_shell_shows_the_brokers_the_controller_and_a_partitions_state()
     {
@@ -37,7 +40,8 @@ public sealed class ZkCli(LocalClusterFixture fixture)
 
     private async Task<string[]> RunZkCli(params string[] command)
     {
-        var ran = await Installed.Run(Installed.ZkCli, "", ["-server", fixture.Cluster.EnsembleAddresses, .. command]);
+        var ran = await Installed.Run(Installed.ZkCli, "",
+            [WaitForConnection, "-server", fixture.Cluster.EnsembleAddresses, .. command]);
         Assert.True(ran.ExitCode == 0, ran.StandardOutput + ran.StandardError);
         return ran.StandardOutput.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
     }

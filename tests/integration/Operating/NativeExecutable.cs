@@ -37,7 +37,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         var read = await Installed.Run(Installed.Kcat, "", [.. topic, "-C", "-e", "-q"]);
         Assert.Equal(Operator.Lines(1000), Operator.AssertSuccess(read));
         var listed = await Installed.Run(Installed.ZkCli, "addauth digest a:b\nls /brokers/ids\nquit\n",
-            "-server", layout.EnsembleAddresses);
+            ZkCli.WaitForConnection, "-server", layout.EnsembleAddresses);
         Assert.Contains("[1, 2, 3]", listed.StandardOutput);
         foreach (var process in layout.Processes)
         {

@@ -53,7 +53,8 @@ public sealed class SecuredLocalCluster : IDisposable
         Assert.Matches("(?s)follower.*controller", status);
         if (withZkCli)
         {
-            var listed = await Shell($"LC_ALL=C.UTF-8 {await cluster.UntilItPrints("(?<=^zkCli: ).*")}");
+            var hint = await cluster.UntilItPrints("(?<=^zkCli: ).*");
+            var listed = await Shell($"LC_ALL=C.UTF-8 {hint.Replace(" ls ", $" {ZkCli.WaitForConnection} ls ")}");
             Assert.Contains("[1, 2, 3]", listed.StandardOutput);
         }
         var wrong = await Shell($"kcat -F {kcat} -X sasl.password=wrong -L -m 3");

@@ -23,7 +23,7 @@ internal static class Tools
     /// <summary>Returns the lines that zkCli prints, first those of its standard output.</summary>
     public static async Task<string[]> ZkCliAsync(object servers, params string[] commands)
     {
-        var result = await RunAsync(Cli.Wrap(ZkCli).WithArguments(["-server", $"{servers}"])
+        var result = await RunAsync(Cli.Wrap(ZkCli).WithArguments(["-waitforconnection", "-server", $"{servers}"])
             .WithStandardInputPipe(PipeSource.FromString(string.Join('\n', [.. commands, "quit\n"]))));
         return (result.StandardOutput + result.StandardError).Split('\n', StringSplitOptions.TrimEntries);
     }

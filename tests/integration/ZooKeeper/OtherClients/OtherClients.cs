@@ -49,7 +49,7 @@ public sealed class OtherClientsTests(Targets targets)
             .Replace("ROOT", root, StringComparison.Ordinal);
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var answers = await Cli.Wrap(ZkCli)
-            .WithArguments(["-server", servers.Connect])
+            .WithArguments(["-waitforconnection", "-server", servers.Connect])
             .WithStandardInputPipe(PipeSource.FromString(commands))
             .WithValidation(CommandResultValidation.None)
             .ExecuteBufferedAsync(limit.Token);

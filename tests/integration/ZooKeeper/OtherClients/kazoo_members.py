@@ -114,7 +114,8 @@ try:
 
     for id in 4, 5: start(id, [1, id])
     typed = f"addauth digest super:secret\nreconfig -add {line(4)},{line(5)}\nquit\n"
-    shown = subprocess.run([zkcli, "-server", f"127.0.0.1:{port(2)}"], input=typed, text=True, capture_output=True)
+    shown = subprocess.run([zkcli, "-waitforconnection", "-server", f"127.0.0.1:{port(2)}"],
+                           input=typed, text=True, capture_output=True)
     assert "Committed new configuration" in shown.stdout, shown
     expect([1, 2, 3, 4, 5])
     kill_leader([1, 2, 3, 4, 5])
