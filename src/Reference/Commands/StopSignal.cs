@@ -11,7 +11,10 @@ public sealed class StopSignal : IDisposable
     private const PosixSignal FileTooLarge = (PosixSignal)25;       // SIGXFSZ
 
     private readonly PosixSignalRegistration _interrupt, _terminate;
-    private readonly PosixSignalRegistration? _fileTooLarge;
+
+    /// <summary>Never disposed: .NET handles a signal later and on another thread, and by then the failed write may
+    /// have stopped the server. Without a handler, the signal would replace its exit code.</summary>
+    private static PosixSignalRegistration? _fileTooLarge;
 
     /// <param name="untilStdinEnds">Whether to stop at the end of standard input instead of on SIGINT. A terminal sends
     /// SIGINT to all processes at once, but a local cluster must stop its brokers before its ensemble.</param>
@@ -30,7 +33,7 @@ public sealed class StopSignal : IDisposable
         // Without this handler, a file that reaches the limit of ulimit -f ends the process without a message. With the
         // handler, the write fails with an error.
         if (!OperatingSystem.IsWindows())
-            _fileTooLarge = PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true);
+            _fileTooLarge ??= PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true);
         if (untilStdinEnds) new Thread(WatchStdin) { IsBackground = true, Name = "stdin" }.Start();
     }
 
@@ -51,7 +54,6 @@ public sealed class StopSignal : IDisposable
     {
         _interrupt.Dispose();
         _terminate.Dispose();
-        _fileTooLarge?.Dispose();
     }
 
     private void WatchStdin()
