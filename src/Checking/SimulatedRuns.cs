@@ -118,18 +118,7 @@ public static class SimulatedRuns
     {
         List<TWorld> states = [make()]; // all states of the shortest run found so far
         var best = Replay(() => states[0], moves, (_, state) => states.Add(state)).Done;
-        for (var before = int.MaxValue; best.Length < before;)
-        {
-            before = best.Length;
-            for (var chunk = Math.Max(1, best.Length / 2); chunk > 0; chunk /= 2)
-                for (var from = best.Length - chunk; from > -chunk; from -= chunk)
-                    if (from < best.Length)
-                        Try(best.RemoveRange(Math.Max(0, from), Math.Min(chunk, best.Length - Math.Max(0, from))));
-            if (best.Length > longestForPairs) continue;
-            for (var first = best.Length - 1; first > 0 && best.Length == before; first--)
-                for (var second = first - 1; second >= 0 && best.Length == before; second--)
-                    Try(best.RemoveAt(first).RemoveAt(second));
-        }
+        foreach (var fewer in Shrinking.Candidates(() => best, longestForPairs)) Try(fewer);
         return best;
 
         void Try(ImmutableArray<Move> fewer)

@@ -66,6 +66,7 @@ internal static class CommandList
             new("soak", "Share some time among all random checks, with a fresh seed.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? SoakCommand.Make() : NeedsCompiler("soak")),
             new("chaos", "Kill and pause real processes while clients write.", ChaosCommand.Make),
+            new("conform", "Find where another Kafka or ZooKeeper answers unlike ours.", ConformCommand.Make),
             new("replay", "Repeat a saved run, or the trace of a real process.", ReplayCommand.Make),
             new("mutate", null,
                 () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),

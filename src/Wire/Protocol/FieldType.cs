@@ -13,7 +13,11 @@ public sealed record FieldType<V>(
     Func<FieldFormat, int> MinBytes,
     Func<FieldFormat, ReadValue<V>> Reader,
     Func<FieldFormat, WriteValue<V>> Writer,
-    bool MayBeNull = false);
+    bool MayBeNull = false)
+{
+    /// <summary>The fields of a structure, or of the structures in an array.</summary>
+    internal IEnumerable<Field>? Fields { get; init; }
+}
 
 /// <summary>Describes how a value is encoded in one version of an API.</summary>
 /// <param name="Version">The version of the API.</param>
@@ -94,13 +98,15 @@ public static class FieldTypes
     /// <summary>The type of a field that holds an array and is never null.</summary>
     public static FieldType<V[]> Array<V>(FieldType<V> element) => new(LengthPrefixBytes(4),
         format => ArrayReader(element, format with { Nullable = false })!,
-        format => ArrayWriter(element, format with { Nullable = false })!);
+        format => ArrayWriter(element, format with { Nullable = false })!)
+    { Fields = element.Fields };
 
     /// <summary>Returns the encoding of a field whose value is either an array or null.</summary>
     public static FieldType<V[]?> NullableArray<V>(FieldType<V> element) => new(LengthPrefixBytes(4),
         format => ArrayReader(element, format),
         format => ArrayWriter(element, format),
-        MayBeNull: true);
+        MayBeNull: true)
+    { Fields = element.Fields };
 
     /// <summary>The type of a field that holds an array of structures and is never null.</summary>
     public static FieldType<T[]> Array<T>(Layout<T> layout) where T : class, new() => Array(Structure(layout));
@@ -123,12 +129,14 @@ public static class FieldTypes
             w.Int8((sbyte)(value is null ? -1 : 1));
             if (value is not null) layout.For(format.Version, format.Flexible).Write(w, value);
         },
-        MayBeNull: true);
+        MayBeNull: true)
+    { Fields = layout };
 
     internal static FieldType<T> Structure<T>(Layout<T> layout) where T : class, new() => new(
         format => layout.For(format.Version, format.Flexible).MinBytes,
         format => layout.For(format.Version, format.Flexible).Read,
-        format => layout.For(format.Version, format.Flexible).Write);
+        format => layout.For(format.Version, format.Flexible).Write)
+    { Fields = layout };
 
     private static FieldType<V> Fixed<V>(int bytes, ReadValue<V> read, WriteValue<V> write) =>
         new(_ => bytes, _ => read, _ => write);

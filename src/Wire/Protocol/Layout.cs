@@ -17,6 +17,9 @@ public delegate ref V FieldRef<in T, V>(T message);
 public sealed record Field(string Name, Versions Versions, Versions NullableVersions, int Tag,
     Func<FieldFormat, FieldCodec> Codec)
 {
+    /// <inheritdoc cref="FieldType{V}.Fields"/>
+    internal IEnumerable<Field>? Fields { get; init; }
+
     internal FieldCodec For(short version, bool flexible) =>
         Codec(new(version, flexible, NullableVersions.Contains(version)));
 }
@@ -28,6 +31,7 @@ public abstract class FieldCodec
     public abstract void Write(WireWriter writer, object message);
     public abstract bool IsDefault(object message, object defaults);
     public abstract int MinBytes { get; }
+    internal virtual object? ValueIn(object message) => throw new NotSupportedException();
 }
 
 /// <summary>Lists the fields of a structure in Kafka's protocol, in the order in which they are sent. One list covers
@@ -58,7 +62,10 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
         string name)
     {
         _fields.Add(new(name[(name.LastIndexOf('.') + 1)..], Versions.Parse(versions), nullable, tag,
-            format => new FieldRefCodec<V>(fieldRef, type.Reader(format), type.Writer(format), type.MinBytes(format))));
+            format => new FieldRefCodec<V>(fieldRef, type.Reader(format), type.Writer(format), type.MinBytes(format)))
+        {
+            Fields = type.Fields,
+        });
         if (_fields[^1].Name == "ThrottleTimeMs") ThrottleTime = fieldRef as FieldRef<T, int>;
     }
 
@@ -91,6 +98,7 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
         public override int MinBytes => bytes;
         public override void Read(ref WireReader reader, object message) => fieldRef((T)message) = read(ref reader);
         public override void Write(WireWriter writer, object message) => write(writer, fieldRef((T)message));
+        internal override object? ValueIn(object message) => fieldRef((T)message);
         public override bool IsDefault(object message, object defaults) =>
             (fieldRef((T)message), fieldRef((T)defaults)) switch
             {

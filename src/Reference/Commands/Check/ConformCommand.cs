@@ -1,0 +1,195 @@
+using System.CommandLine;
+using Reference.Conformance;
+using Reference.Conformance.Kafka;
+using Reference.Hosting;
+using Spectre.Console;
+
+namespace Reference.Commands;
+
+/// <summary>The command <c>conform</c> finds the requests that another server answers unlike ours.</summary>
+internal sealed class ConformCommand
+{
+    private const int DefaultConversations = 400, DefaultSeconds = 80, ShrinkingSeconds = 120;
+
+    private static readonly Protocol[] Protocols = [new KafkaProtocol()];
+
+    private readonly Argument<string> _address = new("ADDRESS")
+    {
+        Description = "The host:port of a Kafka or ZooKeeper server, or a file from --record.",
+    };
+
+    private readonly Option<string> _protocol = new Option<string>("--protocol")
+    {
+        Description = "What the server speaks. By default, both are tried.",
+    }.AcceptOnlyFromAmong([.. Protocols.Select(protocol => protocol.Name)]);
+
+    private readonly Option<int?>
+        _seed = Number("--seed", 0, int.MaxValue, "The same seed gives the same conversations. The default is 1."),
+        _conversations = Number("--conversations", 1, 1_000_000,
+            $"How many to have. The default is {DefaultConversations}, with --seconds {DefaultSeconds}."),
+        _seconds = Number("--seconds", 1, 1_000_000, "Stop searching after half of this time, and shrinking after all."),
+        _parallel = Number("--parallel", 1, 64, "How many conversations go on at once. The default is 8."),
+        _timeout = Number("--timeout", 1, 600, "The seconds after which an answer is missing. The default is 10.");
+
+    private readonly Option<string?>
+        _case = new("--case") { Description = "Repeat one case, as a report has named it." },
+        _against = new("--against") { Description = "Compare with the server at this host:port instead of ours." },
+        _record = new("--record") { Description = "Save the server's answers in this file, to compare without it." },
+        _json = new("--json") { Description = "Write the report to this file as JSON." },
+        _commandConfig = ClientCommands.CommandConfigOption();
+
+    public static Command Make()
+    {
+        var it = new ConformCommand();
+        var command = new Command("conform", "Send the same conversations to a Kafka or ZooKeeper server and to ours, "
+            + "and shrink each difference to a few requests. It touches only names that begin with conform-, and "
+            + "deletes them. Example: conform localhost:9092. Exit code 0: no difference but our known departures. "
+            + "1: another one. 2: nothing was compared.")
+        {
+            it._address, it._protocol, it._seed, it._conversations, it._seconds, it._case, it._parallel, it._timeout,
+            it._against, it._record, it._json, it._commandConfig,
+        };
+        command.SetAction((parsed, _) => it.RunAsync(parsed));
+        return command;
+    }
+
+    private static Option<int?> Number(string name, int min, int max, string description) =>
+        new(name) { Description = description, CustomParser = argument => NumberRange.Read(argument, name, min, max) };
+
+    private static void Refuse(ParseResult parsed, string beside, params Option[] options)
+    {
+        if (Array.Find(options, option => parsed.GetResult(option) is not null) is { } given)
+            throw new UserError($"{given.Name} has no effect with {beside}. Leave it out.");
+    }
+
+    private static Task WithProgressAsync(string what, int count, Func<Action, Task> work) => Screen.IsTerminal
+        ? AnsiConsole.Progress().AutoClear(true).StartAsync(context =>
+        {
+            var bar = context.AddTask(what, maxValue: count);
+            return work(() => bar.Increment(1));
+        })
+        : work(() => { });
+
+    private static async Task ReachAsync(Endpoint server)
+    {
+        using var limit = new CancellationTokenSource(server.Timeout);
+        try
+        {
+            using var connection = await server.Network.ConnectAsync(server.Host, server.Port, limit.Token);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            throw new UserError($"{server} can't be reached: {(e is IOException ? e.Message : "it is silent")}. "
+                + "Start the server, or correct its address.");
+        }
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed)
+    {
+        var address = parsed.GetValue(_address)!;
+        var recording = File.Exists(address) ? Recording.Load(address) : null;
+        if (recording is not null) Refuse(parsed, "a recording", _protocol, _seed, _record, _commandConfig);
+        foreach (var option in (Option<string?>[])[_json, _record])
+            if (parsed.GetValue(option) is { } path && (path == "" || Directory.Exists(path)
+                || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path)))))
+                throw new UserError($"{option.Name} {path}: must be a file in a folder that exists");
+        var seed = recording?.Seed ?? parsed.GetValue(_seed) ?? 1;
+        var scripts = Scripts(parsed, seed, recording);
+        var theirs = recording is null ? EndpointAt(parsed, address, _address.Name, NetworkOf(parsed)) : null;
+        var against = parsed.GetValue(_against) is { } other ? EndpointAt(parsed, other, _against.Name) : null;
+        foreach (var server in new[] { theirs, against }.OfType<Endpoint>()) await ReachAsync(server);
+
+        using var stop = new StopSignal(untilStdinEnds: false);
+        var prefix = $"conform-{Random.Shared.Next():x8}-";
+        var report = new ConformReport(address, against?.ToString(), prefix, parsed.GetValue(_json),
+            [.. new Option[] { _protocol, _against, _timeout, _commandConfig }.SelectMany(option =>
+                parsed.GetResult(option) is { Tokens: [var value] } ? new[] { option.Name, value.Value } : [])]);
+        List<string> failures = [];
+        var spoken = recording?.Protocol ?? parsed.GetValue(_protocol);
+        foreach (var protocol in Protocols.Where(one => one.Name == (spoken ?? one.Name)))
+        {
+            if ((recording?.Survey ?? await SurveyAsync(protocol)) is not { } survey) continue;
+            var (cluster, own) = against is null ? await protocol.StartOursAsync(survey) : default;
+            await using var started = cluster;
+            var pair = new ServerPair(protocol, survey, prefix, against ?? EndpointAt(parsed, own, own, isOurs: true))
+            {
+                Theirs = theirs,
+                Recording = recording,
+                Departures = against is null ? protocol.Departures : [],
+            };
+            var file = parsed.GetValue(_record);
+            var comparison = new Comparison(pair, parsed.GetValue(_parallel) ?? 8)
+            {
+                Recording = file is null ? null : new(Recording.CurrentFormat, protocol.Name, seed, survey, []),
+            };
+            report.Begin(protocol, survey);
+            await CompareAsync(parsed, comparison, scripts, isWhole: recording is not null, stop.Token);
+            comparison.Recording?.Save(file!);
+            return report.End(protocol, survey, comparison, pair.HasLeftovers, stop.Token.IsCancellationRequested);
+        }
+        return report.EndUnanswered(failures);
+
+        async Task<Survey?> SurveyAsync(Protocol protocol)
+        {
+            try
+            {
+                return await protocol.SurveyAsync(new(theirs!, new(seed, 0), prefix, TimeSpan.Zero, null, default));
+            }
+            catch (Exception e) when (e is IOException or TimeoutException)
+            {
+                failures.Add($"{protocol.Name}: {(e is LostAnswer lost ? $"{lost.Api}: " : "")}{e.Message}");
+                return null;
+            }
+        }
+    }
+
+    private async Task CompareAsync(
+        ParseResult parsed, Comparison comparison, IEnumerable<Script> scripts, bool isWhole, CancellationToken stop)
+    {
+        var isCase = parsed.GetValue(_case) is not null;
+        var seconds = parsed.GetValue(_seconds)
+            ?? (isWhole || isCase || parsed.GetValue(_conversations) is not null ? null : DefaultSeconds);
+        using var searching = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var shrinking = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        searching.CancelAfter(seconds * 500 ?? Timeout.Infinite);
+        shrinking.CancelAfter(seconds * 1000 ?? Timeout.Infinite);
+        await WithProgressAsync("conversations", scripts.Count(),
+            advance => comparison.SearchAsync(scripts, advance, searching.Token));
+        if (seconds is null) shrinking.CancelAfter(ShrinkingSeconds * 1000);
+        await WithProgressAsync("shrinking", comparison.Differences.Count,
+            advance => comparison.ConfirmAsync(advance, isCase ? new(canceled: true) : shrinking.Token, stop));
+    }
+
+    private IEnumerable<Script> Scripts(ParseResult parsed, int seed, Recording? recording)
+    {
+        if (parsed.GetValue(_case) is { } text)
+        {
+            Refuse(parsed, _case.Name, _seed, _conversations, _record);
+            var script = Script.Parse(text)
+                ?? throw new UserError($"--case {text}: must look like 1:17:0,4,9. Copy it from a report.");
+            return recording is null || (script.Seed == seed && recording.Conversations.ContainsKey(script.Number)
+                && script.Steps.Length == script.Steps[^1] + 1)
+                ? [script]
+                : throw new UserError($"--case {text}: the recording doesn't have it. Name the server instead.");
+        }
+        var count = parsed.GetValue(_conversations) ?? recording?.Conversations.Count ?? DefaultConversations;
+        var numbers = recording?.Conversations.Keys.Take(count) ?? Enumerable.Range(0, count);
+        return numbers.Select(number => new Script(seed, number));
+    }
+
+    private INetwork NetworkOf(ParseResult parsed)
+    {
+        var properties = ClientProperties.From(parsed, _commandConfig);
+        var (_, network) = ClientSecurity.Read(properties);
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return network;
+    }
+
+    private Endpoint EndpointAt(
+        ParseResult parsed, string address, string source, INetwork? network = null, bool isOurs = false)
+    {
+        var (host, port) = ClusterProbe.ParseAddresses(address, source, default)[0];
+        var seconds = Math.Max(parsed.GetValue(_timeout) ?? 10, isOurs ? 20 : 0);
+        return new(network ?? TcpNetwork.Instance, host, port, TimeSpan.FromSeconds(seconds));
+    }
+}

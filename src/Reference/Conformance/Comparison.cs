@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using Reference.Checking;
+
+namespace Reference.Conformance;
+
+/// <summary>Searches for differences between two servers, and shrinks them.</summary>
+/// <remarks>A server may finish some work after it has answered, so a hurried client can see differences that are
+/// only timing. One counts if it comes again with pauses between the requests, and again with longer ones.</remarks>
+internal sealed class Comparison(ServerPair pair, int parallel)
+{
+    private const int LongestForPairs = 8;
+
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(15), Slowest = TimeSpan.FromMilliseconds(150);
+
+    private readonly ConcurrentDictionary<string, Case> _shortest = [];
+    private readonly ConcurrentDictionary<Departure, Case> _departures = [];
+    private int _conversations, _answers, _unrepeated;
+
+    /// <summary>Gets the other server's transcripts, if they are wanted.</summary>
+    public Recording? Recording { get; init; }
+
+    public int Conversations => _conversations;
+
+    public int Answers => _answers;
+
+    /// <summary>How often a difference didn't come again.</summary>
+    public int Unrepeated => _unrepeated;
+
+    /// <summary>Whether the other server has stopped answering at all.</summary>
+    public bool IsDown { get; private set; }
+
+    public List<Case> Differences =>
+        [.. _shortest.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
+
+    public List<Case> Departures => [.. _departures.Values.OrderBy(one => one.Departure!.Rule, StringComparer.Ordinal)];
+
+    public Task SearchAsync(IEnumerable<Script> scripts, Action advance, CancellationToken stop) =>
+        EachAsync(scripts, advance, async script =>
+        {
+            var trial = await TryAsync(script, Recording is null ? TimeSpan.Zero : Slowest, stop);
+            if (!IsDown && trial.Unexplained.Where(IsShortest).ToList() is [_, ..] suspects)
+            {
+                trial = await TryAsync(script, Slow, stop);
+                if (suspects.Exists(one => trial.Like(one) is null)) Interlocked.Increment(ref _unrepeated);
+                foreach (var one in trial.Unexplained) Keep(one);
+            }
+            foreach (var one in trial.Cases)
+                if (one.Departure is { } known) _departures.AddOrUpdate(known, one, (_, old) => Shorter(old, one));
+            Interlocked.Increment(ref _conversations);
+            Interlocked.Add(ref _answers, trial.Theirs.Count(exchange => !exchange.IsWaiting));
+            lock (_shortest) Recording?.Conversations.Add(script.Number, trial.Theirs);
+        }, stop);
+
+    /// <summary>Shrinks each difference until <paramref name="enough"/>, and drops those that were timing. Missing
+    /// answers come last, because each of their trials may take a timeout.</summary>
+    public Task ConfirmAsync(Action advance, CancellationToken enough, CancellationToken stop) =>
+        EachAsync(Differences.OrderBy(one => one.Difference.Field == ""), advance, async found =>
+        {
+            var shrunk = pair.Recording is null ? await ShrinkAsync(found, enough) : found;
+            foreach (var one in new[] { shrunk, found }.Distinct())
+            {
+                if (IsDown || (await TryAsync(one.Script, Slowest, stop)).Like(one) is not { } again) continue;
+                _shortest[found.Difference.Signature] = again;
+                return;
+            }
+            if (IsDown || found.Difference.Their.IsLost) return;
+            _shortest.TryRemove(found.Difference.Signature, out _);
+            Interlocked.Increment(ref _unrepeated);
+        }, stop);
+
+    private static Case Shorter(Case one, Case other) =>
+        (other.Difference.Requests, other.Script.Number).CompareTo((one.Difference.Requests, one.Script.Number)) < 0
+            ? other
+            : one;
+
+    private bool IsShortest(Case one) =>
+        !_shortest.TryGetValue(one.Difference.Signature, out var old) || Shorter(old, one) == one;
+
+    private void Keep(Case one) => _shortest.AddOrUpdate(one.Difference.Signature, one, (_, old) => Shorter(old, one));
+
+    private async Task<Case> ShrinkAsync(Case best, CancellationToken enough)
+    {
+        try
+        {
+            HashSet<string> tried = [];
+            foreach (var steps in Shrinking.Candidates(() => best.Script.Steps, LongestForPairs))
+                if (!IsDown && best.Script with { Steps = steps } is var script && tried.Add($"{script}"))
+                    best = (await TryAsync(script, Slow, enough)).Like(best) ?? best;
+        }
+        catch (OperationCanceledException) when (enough.IsCancellationRequested)
+        {
+            // A longer case still helps.
+        }
+        return best;
+    }
+
+    /// <summary>A lost answer counts at once, since no timing excuses it, and the server may not live to repeat it.
+    /// </summary>
+    private async Task<Trial> TryAsync(Script script, TimeSpan pause, CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        var trial = await pair.TryAsync(script, pause, stop);
+        if (trial.Unexplained.FirstOrDefault(one => one.Difference.Their.IsLost) is not { } lost) return trial;
+        Keep(lost);
+        if (await pair.IsTheirsDownAsync()) IsDown = true;
+        return trial;
+    }
+
+    private async Task EachAsync<T>(IEnumerable<T> items, Action advance, Func<T, Task> work, CancellationToken stop)
+    {
+        try
+        {
+            var options = new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = stop };
+            await Parallel.ForEachAsync(items.TakeWhile(_ => !IsDown), options, async (item, _) =>
+            {
+                await work(item);
+                advance();
+            });
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // What was found so far is reported.
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using System.Text.Json.Nodes;
+
+namespace Reference.Conformance;
+
+/// <summary>One field in which two servers answer a request differently.</summary>
+/// <param name="Before">The conversation so far, with our answers.</param>
+/// <param name="Our">The request, with our answer.</param>
+/// <param name="Their">The request, with the other server's answer.</param>
+/// <param name="Field">A path such as <c>Topics.Partitions.Error</c>, or empty if an answer is missing.</param>
+/// <param name="Ours">Our value.</param>
+/// <param name="Theirs">The other server's value.</param>
+internal sealed record Difference(
+    ImmutableArray<Exchange> Before, Exchange Our, Exchange Their, string Field, string Ours, string Theirs)
+{
+    public const string NoError = "no error", Answered = "an answer";
+
+    public string Api => Their.Api;
+
+    public bool IsOfError => Field == "" || Field.EndsWith(Exchange.Error, StringComparison.Ordinal);
+
+    /// <summary>Differences with the same signature are reported once.</summary>
+    public string Signature => IsOfError ? $"{Api} {Ours} {Theirs}" : $"{Api} {Field}";
+
+    public int Requests => Before.Append(Our).Count(exchange => exchange.Kind != ExchangeKind.Arrival);
+
+    public bool Sent(string text) => Their.Request.Contains(text, StringComparison.Ordinal);
+
+    /// <summary>Compares two transcripts, which end where the servers' states have parted.</summary>
+    public static IEnumerable<Difference> Between(ImmutableArray<Exchange> ours, ImmutableArray<Exchange> theirs)
+    {
+        for (var i = 0; i < Math.Max(ours.Length, theirs.Length); i++)
+        {
+            var (our, their) = (ours.ElementAtOrDefault(i), theirs.ElementAtOrDefault(i));
+            if (our is null || their is null || our.Request != their.Request)
+            {
+                // A request that only prepares or waits is in a transcript only if its answer is lost.
+                if (their is { IsLost: true } && theirs.Length == i + 1)
+                    yield return new(ours[..i], their with { Answer = Answered }, their, "", Answered, Brief(their));
+                yield break;
+            }
+            List<Difference> found = our.Answer is JsonValue || their.Answer is JsonValue
+                ? [new(ours[..i], our, their, "", Brief(our), Brief(their))]
+                : [.. Fields("", our.Answer, their.Answer).Select(field =>
+                    new Difference(ours[..i], our, their, field.Path.TrimStart('.'), field.Ours, field.Theirs))];
+            found.RemoveAll(one => one.Field == "" && one.Ours == one.Theirs);
+            foreach (var one in found.Find(one => one.IsOfError) is { } error ? [error] : found) yield return one;
+        }
+    }
+
+    private static string Brief(Exchange exchange) => exchange.Answer is JsonValue why ? $"{why}" : Answered;
+
+    private static string Beyond(JsonArray items, JsonArray others) => $"{items.Count} in all"
+        + string.Concat(items.Select(Exchange.Text).Except(others.Select(Exchange.Text)).Select(one => $", {one}"));
+
+    private static IEnumerable<(string Path, string Ours, string Theirs)> Fields(
+        string path, JsonNode? ours, JsonNode? theirs) => (ours, theirs) switch
+        {
+            _ when JsonNode.DeepEquals(ours, theirs) => [],
+            (JsonObject a, JsonObject b) => a.Concat(b).Select(field => field.Key).Distinct()
+                .SelectMany(key => Fields($"{path}.{key}", a[key], b[key])),
+            (JsonArray a, JsonArray b) when a.Count == b.Count =>
+                a.Zip(b).SelectMany(pair => Fields(path, pair.First, pair.Second)),
+            (JsonArray a, JsonArray b) => [(path, Beyond(a, b), Beyond(b, a))],
+            _ when path.EndsWith(Exchange.Error, StringComparison.Ordinal) =>
+                [(path, $"{ours ?? NoError}", $"{theirs ?? NoError}")],
+            _ => [(path, Exchange.Text(ours), Exchange.Text(theirs))],
+        };
+}

@@ -1,0 +1,62 @@
+using System.Text.Json.Nodes;
+
+namespace Reference.Conformance;
+
+internal enum ExchangeKind
+{
+    /// <summary>The request may change the server's state.</summary>
+    Write,
+
+    Read,
+
+    /// <summary>Nothing was sent, but something may arrive, such as a watch event or a delayed response.</summary>
+    Arrival,
+}
+
+/// <summary>A request and its answer, without the ids, times and choices that the protocol leaves open.</summary>
+/// <param name="Step">The step of the script that has sent the request.</param>
+/// <param name="Kind">What the request can do.</param>
+/// <param name="Api">The name of the request.</param>
+/// <param name="Request">The request as one line.</param>
+/// <param name="Answer">An object whose leaves are strings, and that has <see cref="Error"/> only where something has
+/// failed. Or a string that says why there is no answer.</param>
+internal sealed record Exchange(int Step, ExchangeKind Kind, string Api, string Request, JsonNode Answer)
+{
+    public const string Error = "Error";
+
+    /// <summary>The protocol allows this for some requests, unlike the other reasons.</summary>
+    public const string NothingYet = "nothing yet";
+
+    public const string Closed = "closed connection", TimedOut = "no answer in time";
+
+    public bool IsWaiting => Answer is JsonValue && $"{Answer}" == NothingYet;
+
+    public bool IsLost => Answer is JsonValue && !IsWaiting;
+
+    /// <summary>Whether both servers have accepted and refused the same things. Otherwise their states have parted,
+    /// and later differences would mean nothing.</summary>
+    public bool HasEffectOf(Exchange other) => Request == other.Request
+        && (Answer is JsonValue || other.Answer is JsonValue
+            ? JsonNode.DeepEquals(Answer, other.Answer)
+            : Kind == ExchangeKind.Read || Failures(Answer).SequenceEqual(Failures(other.Answer)));
+
+    /// <summary>Returns a part of a message as one line, without the fields that are unset.</summary>
+    public static string Text(JsonNode? node) => node switch
+    {
+        JsonObject fields => $"{{{string.Join(' ',
+            from field in fields
+            let value = Text(field.Value)
+            where value is not ("null" or "\"\"" or "false")
+            select $"{field.Key}={value}")}}}",
+        JsonArray items => $"[{string.Join(' ', items.Select(Text))}]",
+        null => "null",
+        _ => $"{node}" is { Length: > 0 } text ? text : "\"\"",
+    };
+
+    private static IEnumerable<string> Failures(JsonNode? node) => node switch
+    {
+        JsonObject fields => fields.SelectMany(one => one.Key == Error ? [fields.GetPath()] : Failures(one.Value)),
+        JsonArray items => items.SelectMany(Failures),
+        _ => [],
+    };
+}

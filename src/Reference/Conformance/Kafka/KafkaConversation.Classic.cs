@@ -1,0 +1,171 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>This part plays the members of a classic group. Their JoinGroup and SyncGroup may wait for other members,
+/// so the conversation goes on meanwhile, and compares after which step each answer comes.</summary>
+internal sealed partial class KafkaConversation
+{
+    private const int MaxDelayed = 4;
+
+    private readonly List<Delayed> _delayed = [];
+    private string? _leader;
+    private int _classicJoins, _delayedSoFar;
+
+    private async Task ActAsClassicAsync()
+    {
+        await GroupAsync();
+        var number = Below(_theme == Theme.TransactionalOffsets ? 1 : HasTrait(7, 4) ? 3 : 2);
+        var (member, isOdd) = (MemberAt(number), OneIn(4));
+        var odd = Any(ApiKey.JoinGroup, ApiKey.JoinGroup, ApiKey.SyncGroup, ApiKey.Heartbeat, ApiKey.LeaveGroup);
+        if (!isOdd && _delayed.Exists(one => one.Sender == member)) member = MemberAt(number == 0 ? 1 : 0);
+        if (isOdd && odd == ApiKey.JoinGroup && OneIn(member.Instance is null ? 8 : 2)) member.Restart();
+        await ((isOdd ? odd : member.Next) switch
+        {
+            ApiKey.JoinGroup => JoinAsync(member),
+            ApiKey.SyncGroup => SyncAsync(member),
+            ApiKey.Heartbeat => HeartbeatAsync(member),
+            _ => LeaveAsync(member),
+        });
+    }
+
+    /// <summary>All members prefer protocols in the same order, because a tie of their votes has no set winner.
+    /// </summary>
+    private async Task JoinAsync(Member member)
+    {
+        if (_theme == Theme.MixedGroup) await TopicAsync("a");
+        if (member.Id == "") (member.Client, _classicJoins) = (NextClient(), _classicJoins + 1);
+        member.Topics = Mostly(member.Topics, ["a"], ["a", "missing"]);
+        var (claim, isCooperative) = (ClaimOf(member), HasTrait(8, 3));
+        var subscription = new Subscription([.. member.Topics.Select(name => Run.Prefix + name)], isCooperative ? member.Owned : []);
+        var request = new JoinGroupRequest
+        {
+            GroupId = Group,
+            MemberId = claim.Id,
+            GroupInstanceId = claim.Instance,
+            SessionTimeoutMs = OneIn(30) ? Any(-1, int.MaxValue) : GroupTimeoutMs,
+            RebalanceTimeoutMs = GroupTimeoutMs,
+            ProtocolType = OneIn(30) ? Any("", "connect") : "consumer",
+            Protocols = [.. Mostly<string[]>(["range"], ["range", "sticky"], ["sticky"], []).Select(name =>
+                new JoinGroupProtocol { Name = name, Metadata = [.. ConsumerProtocol.Write(subscription).Bytes] })],
+        };
+        var version = Version(Apis.JoinGroup, from: member.Instance is null ? 0 : 5);
+        await AskDelayedAsync(member, Apis.JoinGroup, request, version, "PreparingRebalance", joined =>
+        {
+            LearnMember(joined.Error is ErrorCode.None or ErrorCode.MemberIdRequired ? joined.MemberId : null);
+            if (joined.Error == ErrorCode.MemberIdRequired) member.Id = joined.MemberId;
+            if (joined.Error != ErrorCode.None) Heed(member, claim, joined.Error);
+            else (member.Id, member.Epoch, member.Joined, member.Next, _leader) =
+                (joined.MemberId, joined.GenerationId, joined, ApiKey.SyncGroup, joined.Leader);
+        });
+    }
+
+    private Task SyncAsync(Member member)
+    {
+        var claim = ClaimOf(member);
+        var others = _memberIds.Intersect(member.Joined?.Members.Select(one => one.MemberId) ?? []).Skip(Mostly(0, 1));
+        var request = new SyncGroupRequest
+        {
+            GroupId = Group,
+            GenerationId = claim.Epoch,
+            MemberId = claim.Id,
+            GroupInstanceId = claim.Instance,
+            ProtocolType = Mostly("consumer", "connect", null),
+            ProtocolName = Mostly(member.Joined?.ProtocolName ?? "range", "sticky", null),
+            Assignments = [.. others.Take(PartitionCount).Select((id, i) => new SyncGroupAssignment
+            {
+                MemberId = id,
+                Assignment = [.. ConsumerProtocol.Write([new TopicPartition(Named("a").Name, i)]).Bytes],
+            })],
+        };
+        var version = Version(Apis.SyncGroup);
+        return RepeatablyAsync(() => AskDelayedAsync(member, Apis.SyncGroup, request, version, "CompletingRebalance", synced =>
+        {
+            if (synced.Error != ErrorCode.None) Heed(member, claim, synced.Error);
+            else (member.Next, member.Owned) =
+                (ApiKey.Heartbeat, ConsumerProtocol.ReadAssignment(new([.. synced.Assignment])) ?? []);
+        }));
+    }
+
+    private Task HeartbeatAsync(Member member)
+    {
+        var claim = ClaimOf(member);
+        return RepeatablyAsync(async () => Heed(member, claim, (await AskAsync(_coordinators[Group], Apis.Heartbeat,
+            new() { GroupId = Group, GenerationId = claim.Epoch, MemberId = claim.Id, GroupInstanceId = claim.Instance })).Error));
+    }
+
+    private async Task LeaveAsync(Member member)
+    {
+        var claim = ClaimOf(member);
+        var leaving = new LeavingMember { MemberId = OneIn(4) ? "" : claim.Id, GroupInstanceId = claim.Instance };
+        var left = await AskAsync(_coordinators[Group], Apis.LeaveGroup, new()
+        {
+            GroupId = Group,
+            MemberId = claim.Id,
+            Members = Mostly<LeavingMember[]>([leaving], [], [leaving, leaving], [leaving, new() { MemberId = MessageView.MadeUpMember }]),
+        });
+        if (left is not { Error: ErrorCode.None, Members: [] or [{ Error: ErrorCode.None }, ..] }) return;
+        EndIfLeaderIsOpen(others: _classicJoins - (member.Client == "" ? 0 : 1),
+            leaderStays: _leader is not (null or "") && _leader != claim.Id && leaving.MemberId != "" && !_assignsAtOnce);
+        member.Restart();
+    }
+
+    /// <summary>Any member may become the leader when that leaves, or when a consumer group turns classic.</summary>
+    private void EndIfLeaderIsOpen(int others, bool leaderStays = false)
+    {
+        if (leaderStays) return;
+        _leader = null;
+        if (others > 1) throw new ConversationEnded();
+    }
+
+    private static void Heed(Member member, Claim claim, ErrorCode error)
+    {
+        if (claim != new Claim(member.Id, member.Epoch, member.Instance)) return;
+        if (error is ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration) member.Next = ApiKey.JoinGroup;
+        if (error is ErrorCode.UnknownMemberId or ErrorCode.FencedInstanceId or ErrorCode.FencedMemberEpoch
+            or ErrorCode.GroupIdNotFound) member.Restart();
+    }
+
+    private async Task AskDelayedAsync<TRequest, TResponse>(Member sender, Api<TRequest, TResponse> api, TRequest request,
+        short version, string waitsIn, Action<TResponse> learn)
+        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
+    {
+        if (_delayed.Count == MaxDelayed) return;
+        var (link, text) = (await Links.OpenAsync(_coordinators[Group], sender.Client), _view.Request(api, version, request));
+        var response = await Links.AwaitAsync(api, text, () => Task.FromResult(link.Send(api, request, version)));
+        var sent = new Delayed(sender, $"{api.Key}", ++_delayedSoFar, waitsIn, response, async () =>
+        {
+            using (link) learn(await Links.AwaitAsync(api, text, () => response));
+            return _view.Response(version, await response);
+        });
+        _delayed.Add(sent);
+        await NoteDelayedAsync(sent, ExchangeKind.Write, text.Insert(sent.Api.Length, $"#{sent.Number}"));
+    }
+
+    private async Task CollectDelayedAnswersAsync()
+    {
+        foreach (var one in _delayed.ToList())
+            await NoteDelayedAsync(one, ExchangeKind.Arrival, $"the answer to {one.Api}#{one.Number}");
+    }
+
+    /// <summary>Waits for an answer if the other server has given one, or if the group's state has nothing to wait
+    /// for.</summary>
+    private async Task NoteDelayedAsync(Delayed request, ExchangeKind kind, string text)
+    {
+        for (var clock = Stopwatch.StartNew(); !request.Response.IsCompleted && clock.Elapsed < Run.Server.Timeout / 2;)
+        {
+            await await Task.WhenAny(Task.WhenAny(request.Response), Task.Delay(kind == ExchangeKind.Write ? Grace : Grace / 4, Run.Stop));
+            if (request.Response.IsCompleted || Expected is { IsWaiting: false }) continue;
+            if (((await DescribeGroupAsync())?.State ?? request.WaitsIn) == request.WaitsIn) break;
+        }
+        var isAnswered = request.Response.IsCompleted && _delayed.Remove(request);
+        await NoteAsync(kind, request.Api, text, isAnswered ? await request.Take() : Exchange.NothingYet);
+    }
+
+    private sealed record Delayed(Member Sender, string Api, int Number, string WaitsIn, Task Response, Func<Task<JsonNode>> Take);
+}

@@ -1,0 +1,88 @@
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>This part changes and reads the settings of the conversation's topics.</summary>
+internal sealed partial class KafkaConversation
+{
+    private const sbyte TopicResource = 2, SetOnTopic = 1;
+
+    /// <summary>None of these makes a server delete or compact records within a conversation.</summary>
+    private static readonly string[] ValidSettings =
+    [
+        "cleanup.policy=compact", "cleanup.policy=delete", "cleanup.policy=compact,delete", "max.message.bytes=200",
+        "message.timestamp.type=LogAppendTime", "compression.type=gzip", "compression.type=zstd",
+        "compression.type=uncompressed", "retention.ms=-1", "retention.ms=86400000", "min.insync.replicas=2",
+        "message.timestamp.before.max.ms=1000", "message.timestamp.after.max.ms=1000", "preallocate=false",
+    ];
+
+    private static readonly string[] OddSettings =
+    [
+        "no.such.key=1", "retention.ms=soon", "retention.ms=-2", "retention.ms", "retention.ms= 86400000 ",
+        "cleanup.policy=shred", "cleanup.policy=", "cleanup.policy=delete,delete", "compression.type=GZIP",
+        "min.insync.replicas=0", "min.cleanable.dirty.ratio=1.5", "min.cleanable.dirty.ratio=.50", "preallocate=FALSE",
+        "segment.bytes=100000", "max.message.bytes=4294967296", "compression.gzip.level=10",
+        "leader.replication.throttled.replicas=x", "message.format.version=2.8",
+    ];
+
+    private TopicSetting Setting(bool isValid)
+    {
+        var parts = Any<string>(isValid ? ValidSettings : OddSettings).Split('=');
+        return new() { Name = parts[0], Value = parts.ElementAtOrDefault(1) };
+    }
+
+    private async Task AlterConfigsAsync()
+    {
+        var (topic, first, validateOnly) = (await AnyTopicAsync(), Setting(isValid: !OneIn(3)), OneIn(8));
+        var settings = Mostly<TopicSetting[]>([first], [], [first, first], [first, Setting(isValid: false)]);
+        var (times, operation) = (Mostly(1, 2), Mostly(Any<sbyte>(0, 0, 0, 1, 2, 3), (sbyte)9));
+        if (OneIn(3))
+            await AskAsync(Home, Apis.AlterConfigs, new()
+            {
+                ValidateOnly = validateOnly,
+                Resources = [.. Enumerable.Repeat(new AlteredResource
+                {
+                    Type = TopicResource,
+                    Name = topic.Name,
+                    Configs = [.. settings.Select(one => new AlteredConfig { Name = one.Name, Value = one.Value })],
+                }, times)],
+            });
+        else
+            await AskAsync(Home, Apis.IncrementalAlterConfigs, new()
+            {
+                ValidateOnly = validateOnly,
+                Resources = [.. Enumerable.Repeat(new ChangedResource
+                {
+                    Type = TopicResource,
+                    Name = topic.Name,
+                    Configs = [.. settings.Select(one =>
+                        new ChangedConfig { Name = one.Name, Value = one.Value, Operation = operation })],
+                }, times)],
+            });
+        // No request tells when the logs obey.
+        await Task.Delay(Grace, Run.Stop);
+    }
+
+    /// <summary>What a topic inherits is the operator's choice, so only its own values are compared.</summary>
+    private async Task DescribeConfigsAsync()
+    {
+        var keys = Any<string[]?>(null, null, [], [Setting(isValid: true).Name, "no.such.key"]);
+        await AskAsync(Home, Apis.DescribeConfigs, new()
+        {
+            Resources = [new() { Type = TopicResource, Name = (await AnyTopicAsync()).Name, Keys = keys }],
+            IncludeSynonyms = OneIn(2),
+        }, look: response =>
+        {
+            foreach (var result in response.Results)
+            {
+                result.Configs = Array.FindAll(result.Configs, one => one.Source == SetOnTopic || keys is [_, ..]);
+                foreach (var one in result.Configs)
+                {
+                    one.Synonyms = Array.FindAll(one.Synonyms, synonym => synonym.Source == SetOnTopic);
+                    if (one.Source != SetOnTopic) (one.Value, one.Source, one.IsDefault) = ("inherited", -1, false);
+                }
+            }
+        });
+    }
+}

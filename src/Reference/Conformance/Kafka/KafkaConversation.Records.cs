@@ -1,0 +1,178 @@
+using System.Buffers;
+using System.Text;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>This part writes and reads records.</summary>
+internal sealed partial class KafkaConversation
+{
+    private const int Plenty = 1 << 20;
+
+    private readonly List<(int Broker, int Id)> _sessions = [];
+    private (int Id, int Epoch) _session;
+
+    private async Task ProduceAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        var version = Version(Apis.Produce);
+        var batch = version < 3 ? OldMessageSet((byte)(version / 2)) : Batch(Any(1, 2, 3), null, isTransactional: false);
+        if (_theme == Theme.Records && version >= 3 && OneIn(4)) batch = Spoil(batch);
+        var request = ProduceOf(topic, partitions, batch);
+        request.Acks = Mostly(Any<short>(1, -1), (short)2);
+        await AskAsync(leader, Apis.Produce, request, version);
+    }
+
+    private static ProduceRequest ProduceOf(Topic topic, int[] partitions, byte[] batch) => new()
+    {
+        Acks = -1,
+        TimeoutMs = TimeoutMs,
+        Topics = [new()
+        {
+            Name = topic.Name,
+            TopicId = topic.Id,
+            Partitions = [.. partitions.Select(index => new ProducePartition { Index = index, Records = new(batch) })],
+        }],
+    };
+
+    private byte[] Batch(int count, BatchSequence? sequence, bool isTransactional)
+    {
+        var isVaried = _theme == Theme.Records;
+        var codec = isVaried && OneIn(3) ? (Compression)Any(1, 2, 3, 4) : Compression.None;
+        using var batch = new BatchBuilder(256);
+        for (var i = 0; i < count; i++)
+        {
+            var (key, value, time) = ("k"u8.ToArray(), Encoding.ASCII.GetBytes($"{Below(100)}"), _view.BaseTime + Below(9));
+            // It can't be compressed, so it exceeds a small max.message.bytes with any codec.
+            byte[] large = [.. Enumerable.Range(0, 400).Select(_ => (byte)('0' + Below(75)))];
+            if (!isVaried) batch.Add(key, value, [], time);
+            else batch.Add(OneIn(12) ? null : key, Mostly(value, null, [], large), OneIn(8) ? [new("h", null)] : [],
+                Mostly(time, -1, _view.BaseTime + TimeSpan.MillisecondsPerDay));
+        }
+        return batch.Seal(codec, sequence, isTransactional ? RecordBatch.TransactionalBit : default).ToArray();
+    }
+
+    private byte[] OldMessageSet(byte magic)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        new OldMessage { Magic = magic, Timestamp = _view.BaseTime, HasValue = true, Value = "old"u8 }.Write(bytes);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private byte[] Spoil(byte[] batch)
+    {
+        if (OneIn(2)) return Any<byte[]>([], batch[..^1], batch[..20], [.. batch, .. batch], OldMessageSet(1));
+        var (at, bits) = Any<(int, int)>((RecordBatch.CrcAt, 1), (RecordBatch.LengthAt - 1, 5), (RecordBatch.MagicAt, 1),
+            (RecordBatch.LastOffsetDeltaAt + 3, 4), (RecordBatch.AttributesAt + 1, RecordBatch.ControlBit),
+            (RecordBatch.AttributesAt + 1, RecordBatch.TransactionalBit),
+            (RecordBatch.AttributesAt + 1, RecordBatch.LogAppendTimeBit));
+        batch[at] ^= (byte)bits;
+        if (at != RecordBatch.CrcAt) RecordBatch.UpdateCrc(batch);
+        return batch;
+    }
+
+    private Task ReadAsync() => OneOfAsync((6, FetchAsync), (4, ListOffsetsAsync), (1, FindEpochEndAsync),
+        (_theme is Theme.Idempotence or Theme.Transactions ? 3 : 0, DescribeProducersAsync));
+
+    private long AnyOffset() => Mostly(Any(0, 0, 0, 1, 2, 3, 5), -1, -2, 1000);
+
+    private int AnyLeaderEpoch() => Mostly(Any(-1, 0), 1);
+
+    private async Task FetchAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        await AskAsync(leader, Apis.Fetch, FetchOf(topic, partitions));
+    }
+
+    /// <summary>Its limits admit one batch or all, because a server may return fewer than fit.</summary>
+    private FetchRequest FetchOf(Topic topic, int[] partitions)
+    {
+        var isCommitted = _theme == Theme.Transactions ? !OneIn(4) : OneIn(4);
+        return new()
+        {
+            MaxBytes = isCommitted ? Plenty : Mostly(Plenty, 1),
+            IsolationLevel = (sbyte)(isCommitted ? 1 : 0),
+            Topics = [new()
+            {
+                Name = topic.Name,
+                TopicId = topic.Id,
+                Partitions = [.. partitions.Select(index => new FetchPartition
+                {
+                    Index = index,
+                    FetchOffset = AnyOffset(),
+                    MaxBytes = isCommitted ? Plenty : Mostly(Plenty, 1),
+                    CurrentLeaderEpoch = AnyLeaderEpoch(),
+                    LastFetchedEpoch = Mostly(-1, 0, 1),
+                })],
+            }],
+        };
+    }
+
+    private async Task FetchInSessionAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        if (!AreTogether) (topic, partitions, leader) = (await TopicAsync("a"), [0], Named("a").Leaders.GetValueOrDefault(0));
+        var usesIds = Serves(Apis.Fetch, 13) && HasTrait(1, 2) != OneIn(20);
+        var (request, (id, epoch)) = (FetchOf(topic, partitions), _session);
+        (request.SessionId, request.SessionEpoch) =
+            Mostly(_session, (id, epoch + 1), (id, epoch - 1), (id, 0), (id, -1), (0, 1), (MessageView.MadeUpId, 1));
+        if (OneIn(epoch > 0 ? 2 : 12)) request.Topics = [];
+        if (OneIn(6)) request.ForgottenTopics = [new() { Name = topic.Name, TopicId = topic.Id, Partitions = [Below(2)] }];
+        await AskAsync(leader, Apis.Fetch, request, usesIds ? Version(Apis.Fetch, 13) : Version(Apis.Fetch, 7, 12), answer =>
+        {
+            if (answer.Error == ErrorCode.FetchSessionIdNotFound && request.SessionId == id) _session = default;
+            if (answer.Error != ErrorCode.None || answer.SessionId == 0) return;
+            _session = (answer.SessionId, request.SessionEpoch + 1);
+            _sessions.Add((leader, answer.SessionId));
+        });
+    }
+
+    private async Task CloseSessionsAsync()
+    {
+        foreach (var (broker, id) in _sessions.Distinct())
+            (await Links.SendAsync(broker, Apis.Fetch, new() { SessionId = id })).Dispose();
+    }
+
+    private async Task ListOffsetsAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        var (version, time) = (Version(Apis.ListOffsets), _view.BaseTime + Below(10));
+        // Version 0 looks at the times of files.
+        var wanted = version == 0 ? Any(-1, -2) : Any(-1, -1, -2, -3, time, time, Any(0, -4, -5, -6, -7));
+        await AskAsync(leader, Apis.ListOffsets, new()
+        {
+            IsolationLevel = Any<sbyte>(0, 1),
+            TimeoutMs = TimeoutMs,
+            Topics = [new()
+            {
+                Name = topic.Name,
+                Partitions = [.. Mostly(partitions, [[partitions[0], partitions[0]]]).Select(index =>
+                    new ListOffsetsPartition { Index = index, Timestamp = wanted, CurrentLeaderEpoch = AnyLeaderEpoch() })],
+            }],
+        }, version, response =>
+        {
+            // Which record is the latest depends on the server's clock if that has stamped several.
+            foreach (var found in response.Topics.SelectMany(one => one.Partitions))
+                if (wanted == -3 && found.Timestamp > time + 1000) found.Offset = 0;
+        });
+    }
+
+    private async Task FindEpochEndAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        OffsetForLeaderPartition asked =
+            new() { Index = partitions[0], CurrentLeaderEpoch = AnyLeaderEpoch(), LeaderEpoch = Any(0, 0, 1, -1) };
+        await AskAsync(leader, Apis.OffsetForLeaderEpoch,
+            new() { ReplicaId = -1, Topics = [new() { Name = topic.Name, Partitions = [asked] }] });
+    }
+
+    private async Task DeleteRecordsAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        DeleteRecordsPartition asked = new() { Index = partitions[0], Offset = Any(-1, 1, AnyOffset()) };
+        await AskAsync(leader, Apis.DeleteRecords,
+            new() { TimeoutMs = TimeoutMs, Topics = [new() { Name = topic.Name, Partitions = [asked] }] });
+    }
+}

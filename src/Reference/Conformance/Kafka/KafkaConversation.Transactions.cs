@@ -1,0 +1,230 @@
+using System.Text.Json.Nodes;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>This part plays idempotent and transactional producers. Two of them share a transactional id, so that one
+/// fences the other.</summary>
+internal sealed partial class KafkaConversation
+{
+    private const int ShortTransactionMs = 1000, LongTransactionMs = 120_000, MaxTimeouts = 2;
+
+    private readonly Dictionary<int, Producer> _producers = [];
+    private int _timeouts;
+
+    /// <summary>Kafka looks for timeouts only every ten seconds, so few conversations wait for one.</summary>
+    private bool TimesOut => _theme == Theme.Transactions && HasTrait(2, 3) && Serves(Apis.DescribeTransactions);
+
+    private IEnumerable<Producer> Transactional =>
+        _producers.Values.Where(one => one.TransactionalId is not null).DistinctBy(one => one.TransactionalId);
+
+    /// <summary>Whether the next request follows the second step of KIP-890. A few conversations mix both.</summary>
+    private bool RaisesEpochs() => Serves(Apis.EndTxn, 5) && (HasTrait(3, 8) ? OneIn(2) : !HasTrait(4, 3));
+
+    private Task TransactAsync() => OneOfAsync((7, ProduceInSequenceAsync), (6, EndTransactionAsync),
+        (2, RestartProducerAsync), (1, AddToTransactionAsync), (3, DescribeTransactionsAsync));
+
+    private async Task<Producer> ProducerAsync()
+    {
+        var number = Any(0, 0, 0, 0, 0, 0, 2, HasTrait(5, 3) ? 1 : 0);
+        if (_producers.TryGetValue(number, out var known)) return known;
+        if (!Serves(Apis.InitProducerId)) throw new NotServed();
+        var id = _theme == Theme.Idempotence ? null : $"{Run.Prefix}tx{number / 2}";
+        var producer = _producers[number] = new(id, id is null ? Home : await CoordinatorAsync(id, type: 1));
+        await PrepareAsync(number, () => InitAsync(producer, (-1, -1), TimesOut && number == 0 ? ShortTransactionMs : LongTransactionMs));
+        return producer;
+    }
+
+    private (long Id, short Epoch) ClaimOf(Producer producer) => Mostly((producer.Id, producer.Epoch),
+        (producer.Id, (short)Math.Max(0, producer.Epoch - 1)), (producer.Id, (short)Math.Max(0, producer.Epoch - 2)),
+        (producer.Id, (short)(producer.Epoch + 1)), (MessageView.MadeUpId, producer.Epoch));
+
+    private async Task RestartProducerAsync()
+    {
+        var producer = await ProducerAsync();
+        if (producer.TransactionalId is null && !OneIn(3)) producer.Begin(producer.Id, (short)(producer.Epoch + 1));
+        else await InitAsync(producer, Mostly(Any(ClaimOf(producer), (-1L, (short)-1)), (producer.Id, (short)-1), (-1L, (short)0)),
+            Mostly(LongTransactionMs, 0, -1, int.MaxValue));
+    }
+
+    private Task InitAsync(Producer producer, (long Id, short Epoch) old, int timeoutMs)
+    {
+        var version = Version(Apis.InitProducerId);
+        return RepeatablyAsync(async () =>
+        {
+            var granted = await AskAsync(producer.Coordinator, Apis.InitProducerId, new()
+            {
+                TransactionalId = producer.TransactionalId,
+                TransactionTimeoutMs = timeoutMs,
+                ProducerId = old.Id,
+                ProducerEpoch = old.Epoch,
+            }, version);
+            if (granted.Error == ErrorCode.None) producer.Begin(granted.ProducerId, granted.ProducerEpoch);
+        });
+    }
+
+    private async Task ProduceInSequenceAsync()
+    {
+        var (producer, (topic, partitions, leader)) = (await ProducerAsync(), await PartitionsAsync());
+        var (partition, claim, count) = ($"{topic.Name}-{partitions[0]}", ClaimOf(producer), Any(1, 1, 2));
+        var (isTransactional, raisesEpochs) = (producer.TransactionalId is not null && !OneIn(20), RaisesEpochs());
+        var next = producer.Sequences.GetValueOrDefault(partition);
+        var sequence = OneIn(isTransactional ? 12 : 5) ? Any(0, next + 1, next - 1, int.MaxValue) : next;
+        var request = ProduceOf(topic, partitions[..1], Batch(count, new(claim.Id, claim.Epoch, sequence), isTransactional));
+        request.TransactionalId = isTransactional ? producer.TransactionalId : null;
+        var version = raisesEpochs ? Version(Apis.Produce, 12) : Version(Apis.Produce, 3, 11);
+        if (isTransactional && !raisesEpochs && !OneIn(8) && producer.Added.Add(partition))
+            await AddAsync(producer, (producer.Id, producer.Epoch), topic, partitions[..1], Version(Apis.AddPartitionsToTxn, to: 3));
+        await RepeatablyAsync(async () =>
+        {
+            if ((await AskAsync(leader, Apis.Produce, request, version)).Topics is [{ Partitions: [{ Error: ErrorCode.None }] }]
+                && claim == (producer.Id, producer.Epoch) && producer.Sequences.GetValueOrDefault(partition) == next
+                && sequence >= next)
+                producer.Sequences[partition] = (sequence + count) & int.MaxValue;
+        });
+    }
+
+    private async Task AddToTransactionAsync()
+    {
+        var (producer, (topic, partitions, _)) = (await ProducerAsync(), await PartitionsAsync());
+        await AddAsync(producer, ClaimOf(producer), topic, partitions, Version(Apis.AddPartitionsToTxn));
+    }
+
+    private Task AddAsync(Producer producer, (long Id, short Epoch) claim, Topic topic, int[] partitions, short version)
+    {
+        var added = new TransactionPartitions
+        {
+            TransactionalId = producer.TransactionalId!,
+            ProducerId = claim.Id,
+            ProducerEpoch = claim.Epoch,
+            VerifyOnly = OneIn(2),
+            Topics = [new() { Name = topic.Name, Partitions = partitions }],
+        };
+        return RepeatablyAsync(() => AskAsync(producer.Coordinator, Apis.AddPartitionsToTxn, new()
+        {
+            TransactionalId = added.TransactionalId,
+            ProducerId = claim.Id,
+            ProducerEpoch = claim.Epoch,
+            Topics = added.Topics,
+            Transactions = [added],
+        }, version));
+    }
+
+    private async Task CommitInTransactionAsync()
+    {
+        var (producer, (topic, partitions, _), coordinator) = (await ProducerAsync(), await PartitionsAsync(), await GroupAsync());
+        var (claim, member, raisesEpochs) = (ClaimOf(producer), Committer(), RaisesEpochs());
+        var version = raisesEpochs ? Version(Apis.TxnOffsetCommit, 5) : Version(Apis.TxnOffsetCommit, to: 4);
+        var request = new TxnOffsetCommitRequest
+        {
+            TransactionalId = producer.TransactionalId!,
+            ProducerId = claim.Id,
+            ProducerEpoch = claim.Epoch,
+            GroupId = Group,
+            GenerationId = member.Epoch,
+            MemberId = member.Id,
+            GroupInstanceId = member.Instance,
+            Topics = [new()
+            {
+                Name = topic.Name,
+                Partitions = [.. partitions.Select(index =>
+                    new TxnOffsetCommitPartition { Index = index, Offset = Below(100), Metadata = AnyMetadata() })],
+            }],
+        };
+        if (!raisesEpochs && !OneIn(8) && producer.Added.Add(Group))
+            await AskAsync(producer.Coordinator, Apis.AddOffsetsToTxn, new()
+            {
+                TransactionalId = request.TransactionalId,
+                ProducerId = claim.Id,
+                ProducerEpoch = claim.Epoch,
+                GroupId = Group,
+            });
+        await RepeatablyAsync(() => AskAsync(coordinator, Apis.TxnOffsetCommit, request, version));
+    }
+
+    private async Task EndTransactionAsync()
+    {
+        var producer = await ProducerAsync();
+        var (claim, commits, id) = (ClaimOf(producer), OneIn(2), producer.TransactionalId!);
+        var version = RaisesEpochs() ? Version(Apis.EndTxn, 5) : Version(Apis.EndTxn, to: 4);
+        await RepeatablyAsync(async () =>
+        {
+            var ended = await AskAsync(producer.Coordinator, Apis.EndTxn,
+                new() { TransactionalId = id, ProducerId = claim.Id, ProducerEpoch = claim.Epoch, Committed = commits }, version);
+            if (ended.Error != ErrorCode.None) return;
+            producer.Added.Clear();
+            if (ended.ProducerEpoch > producer.Epoch) producer.Begin(ended.ProducerId, ended.ProducerEpoch);
+        });
+    }
+
+    private async Task DescribeTransactionsAsync()
+    {
+        var producer = await ProducerAsync();
+        var id = Mostly(producer.TransactionalId!, $"{Run.Prefix}missing");
+        if (!OneIn(3))
+            await AskAsync(await CoordinatorAsync(id, type: 1), Apis.DescribeTransactions, new() { TransactionalIds = [id] });
+        else
+            await AskAsync(producer.Coordinator, Apis.ListTransactions, new()
+            {
+                StateFilters = Any<string[]>([], ["Ongoing"], ["Empty", "CompleteAbort"], ["Dead", "ongoing"]),
+                ProducerIdFilters = [ClaimOf(producer).Id],
+                DurationFilter = Any(-1, -1, TimeSpan.MillisecondsPerDay),
+                TransactionalIdPattern = Any(null, "", $"{Run.Prefix}tx.", Run.Prefix, "("),
+            }, look: response => response.Transactions = Array.FindAll(response.Transactions, one => IsOwn(one.TransactionalId)));
+    }
+
+    private async Task DescribeProducersAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        await AskAsync(leader, Apis.DescribeProducers, new() { Topics = [new() { Name = topic.Name, Partitions = partitions }] });
+    }
+
+    /// <summary>Waits for markers. A transaction with the short timeout ends here too, or it would race the next step.
+    /// </summary>
+    private async Task SettleTransactionsAsync()
+    {
+        foreach (var producer in Transactional)
+        {
+            var state = await StateOfAsync(producer);
+            var timesOut = state is { State: "Ongoing", TimeoutMs: ShortTransactionMs };
+            if (timesOut && ++_timeouts > MaxTimeouts) throw new ConversationEnded();
+            if (!timesOut && state?.State is not ("PrepareCommit" or "PrepareAbort")) continue;
+            await Links.UntilAsync(Apis.DescribeTransactions, "the transaction has ended",
+                async () => (await StateOfAsync(producer))?.State is "CompleteCommit" or "CompleteAbort",
+                extra: TimeSpan.FromSeconds(timesOut ? 15 : 0));
+            if (timesOut)
+                await NoteAsync(ExchangeKind.Arrival, "EndTxn", "the transaction's timeout", new JsonObject());
+        }
+    }
+
+    private async Task<DescribedTransaction?> StateOfAsync(Producer producer) =>
+        !(await Links.ToAsync(producer.Coordinator)).Serves(Apis.DescribeTransactions) ? null
+        : (await Links.SendAsync(producer.Coordinator, Apis.DescribeTransactions,
+            new() { TransactionalIds = [producer.TransactionalId!] })).Transactions.FirstOrDefault();
+
+    /// <summary>No request deletes a transactional id, but it expires.</summary>
+    private async Task AbortTransactionsAsync()
+    {
+        foreach (var producer in Transactional)
+            await Links.UntilAsync(Apis.InitProducerId, "the transaction is aborted", async () =>
+                (await Links.SendAsync(producer.Coordinator, Apis.InitProducerId,
+                    new() { TransactionalId = producer.TransactionalId, TransactionTimeoutMs = TimeoutMs }))
+                .Error != ErrorCode.ConcurrentTransactions);
+    }
+
+    private sealed record Producer(string? TransactionalId, int Coordinator)
+    {
+        public long Id { get; private set; } = MessageView.MadeUpId;
+
+        public short Epoch { get; private set; }
+
+        /// <summary>The next sequence number for each partition.</summary>
+        public Dictionary<string, int> Sequences { get; private set; } = [];
+
+        /// <summary>The partitions and groups of its open transaction.</summary>
+        public HashSet<string> Added { get; private set; } = [];
+
+        public void Begin(long id, short epoch) => (Id, Epoch, Sequences, Added) = (id, epoch, [], []);
+    }
+}

@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>Plays Kafka's producers, consumers and admin clients. They mostly do what is right, so that they get far,
+/// and sometimes send what is stale, repeated or wrong.</summary>
+internal sealed partial class KafkaConversation(Run run, Survey survey) : Conversation(run)
+{
+    private const int TimeoutMs = 30_000;
+
+    /// <summary>Any request to a coordinator may get these for a while.</summary>
+    private static readonly HashSet<string> Passing =
+        ["CONCURRENT_TRANSACTIONS", "COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR"];
+
+    private readonly MessageView _view = new(run.Prefix);
+    private readonly Theme _theme = (Theme)(run.Script.Number % Enum.GetValues<Theme>().Length);
+    private readonly Dictionary<string, int> _coordinators = [];
+    private readonly List<Func<Task>> _earlier = [];
+
+    private enum Theme
+    {
+        Records, Transactions, ClassicGroup, Topics, Idempotence, ConsumerGroup, FetchSessions, TransactionalOffsets,
+        MixedGroup,
+    }
+
+    private BrokerLinks Links { get; set; } = new(run.Server, run.Stop);
+
+    protected override async Task StepAsync()
+    {
+        if (Links.Brokers.Length == 0) await Links.FindBrokersAsync();
+        try
+        {
+            await OneOfAsync(_theme switch
+            {
+                Theme.Records => [(9, ProduceAsync), (10, ReadAsync), (1, DeleteRecordsAsync), (1, AlterConfigsAsync)],
+                Theme.FetchSessions => [(5, ProduceAsync), (12, FetchInSessionAsync), (1, DeleteRecordsAsync)],
+                Theme.Idempotence =>
+                    [(12, ProduceInSequenceAsync), (4, RepeatAsync), (2, RestartProducerAsync), (4, ReadAsync),
+                        (1, DeleteRecordsAsync)],
+                Theme.Transactions => [(14, TransactAsync), (2, RepeatAsync), (4, ReadAsync)],
+                Theme.TransactionalOffsets =>
+                    [(6, CommitInTransactionAsync), (3, EndTransactionAsync), (2, TransactAsync), (1, RepeatAsync),
+                        (6, UseOffsetsAsync), (3, HasTrait(0, 2) ? ActAsClassicAsync : ActAsConsumerAsync)],
+                Theme.ClassicGroup =>
+                    [(14, ActAsClassicAsync), (4, UseOffsetsAsync), (3, ManageGroupAsync), (1, RepeatAsync)],
+                Theme.ConsumerGroup =>
+                    [(14, ActAsConsumerAsync), (4, UseOffsetsAsync), (3, ManageGroupAsync), (1, RepeatAsync)],
+                Theme.MixedGroup =>
+                    [(10, ActAsClassicAsync), (6, ActAsConsumerAsync), (2, UseOffsetsAsync), (3, ManageGroupAsync)],
+                _ => [(16, ManageTopicsAsync), (2, ProduceAsync), (2, ReadAsync), (3, UseOffsetsAsync)],
+            });
+        }
+        catch (NotServed)
+        {
+            // The step is left out.
+        }
+        await SettleTransactionsAsync();
+        await CollectDelayedAnswersAsync();
+    }
+
+    protected override async Task CleanUpAsync()
+    {
+        var hasBegun = Links.Brokers.Length > 0;
+        Links.Dispose();
+        if (!hasBegun) return;
+        using var links = Links = new(Run.Server, CancellationToken.None);
+        await links.FindBrokersAsync();
+        foreach (var part in (Func<Task>[])[AbortTransactionsAsync, CloseSessionsAsync, RemoveGroupAsync, RemoveTopicsAsync])
+        {
+            try
+            {
+                await part();
+            }
+            catch (LostAnswer)
+            {
+                HasLeftovers = true;
+                links.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Decides something for the whole conversation.</summary>
+    private bool HasTrait(int number, int oneIn) => Run.Script.DrawsOf(-100 - number).Below(oneIn) == 0;
+
+    private Versions VersionsOf(Api api) =>
+        survey.Offers.TryGetValue($"{api.Key}", out var versions) ? Versions.Parse(versions) : Versions.None;
+
+    private bool Serves(Api api, int version = 0) => VersionsOf(api).Last >= version;
+
+    /// <summary>Draws a version that both servers have, most often the newest.</summary>
+    private short Version(Api api, int from = 0, int to = short.MaxValue)
+    {
+        var (first, last) = (Math.Max(from, VersionsOf(api).First), Math.Min(to, VersionsOf(api).Last));
+        if (first > last) throw new NotServed();
+        return (short)Math.Min(last, first + Below((last - first + 1) * 3 / 2));
+    }
+
+    /// <summary>Sends a request whose answer is compared.</summary>
+    /// <param name="broker">Gets the request.</param>
+    /// <param name="api">Its API.</param>
+    /// <param name="request">Has the fields of all versions.</param>
+    /// <param name="version">The default is any.</param>
+    /// <param name="look">Sees the response first, and may remove what isn't to be compared.</param>
+    private async Task<TResponse> AskAsync<TRequest, TResponse>(int broker, Api<TRequest, TResponse> api,
+        TRequest request, short? version = null, Action<TResponse>? look = null)
+        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
+    {
+        var used = version ?? Version(api);
+        var (name, text, link) = ($"{api.Key}", _view.Request(api, used, request), await Links.ToAsync(broker));
+        var isRead = api.Key is ApiKey.Metadata or ApiKey.OffsetFetch or ApiKey.OffsetForLeaderEpoch or ApiKey.Heartbeat
+            or ApiKey.FindCoordinator || request is FetchRequest { SessionId: 0, SessionEpoch: -1 }
+            || name.Contains("Describe", StringComparison.Ordinal) || name.StartsWith("List", StringComparison.Ordinal);
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(BrokerLinks.PauseAt(clock), Run.Stop))
+        {
+            using var response = await Links.AwaitAsync(api, text, () => link.Send(api, request, used));
+            look?.Invoke(response);
+            var answer = _view.Response(used, response);
+            if (Passing.Any(Exchange.Text(answer).Contains) && clock.Elapsed < Run.Server.Timeout / 2) continue;
+            await NoteAsync(isRead ? ExchangeKind.Read : ExchangeKind.Write, name, text, answer);
+            return response;
+        }
+    }
+
+    /// <summary>Sends something now, and perhaps again later, as a retry or a slow network would.</summary>
+    private Task RepeatablyAsync(Func<Task> send)
+    {
+        _earlier.Add(send);
+        return send();
+    }
+
+    private Task RepeatAsync() =>
+        _earlier.Count == 0 ? Task.CompletedTask : _earlier[^Math.Min(_earlier.Count, Any(1, 1, 1, 2, 3, 5, 6, 9))]();
+
+    private async Task<int> CoordinatorAsync(string key, sbyte type)
+    {
+        if (!Serves(Apis.FindCoordinator, type)) throw new NotServed();
+        if (!_coordinators.ContainsKey(key))
+            await Links.UntilAsync(Apis.FindCoordinator, "there is a coordinator", async () =>
+                await Links.SendAsync(Home, Apis.FindCoordinator, new() { Key = key, KeyType = type })
+                    is { Error: ErrorCode.None } found && _coordinators.TryAdd(key, found.NodeId), Run.Server.Timeout);
+        return _coordinators[key];
+    }
+
+    private bool IsOwn(string? name) => name?.StartsWith(Run.Prefix, StringComparison.Ordinal) == true;
+
+    private sealed class NotServed : Exception;
+}

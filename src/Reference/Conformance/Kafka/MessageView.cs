@@ -1,0 +1,167 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Reference.Replication.Groups.Membership;
+using Reference.Wire.Batches;
+using Reference.Wire.Protocol;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>Turns the messages of one run into trees that are equal for all correct servers. Ids become numbers in
+/// the order of their appearance, a response's lists are sorted, and what the protocol leaves open is left out.
+/// </summary>
+internal sealed class MessageView(string prefix)
+{
+    public const int MadeUpId = 2_000_000_000;
+
+    public const string MadeUpMember = "stranger";
+
+    public static readonly Guid MadeUpTopic = new("c0f0c0f0-c0f0-4c0f-8c0f-c0f0c0f0c0f0");
+
+    private const int MaxRecordBytes = 1 << 20, MaxText = 60;
+
+    private static readonly HashSet<string> Open =
+    [
+        "ThrottleTimeMs", "ErrorMessage", "Message", "Documentation", "Host", "Port", "ClientHost", "Brokers",
+        "ClusterId", "ControllerId", "NodeEndpoints", "CoordinatorEpoch", "HeartbeatIntervalMs", "Reason",
+    ];
+
+    /// <summary>The fields that say what an entry is about.</summary>
+    private static readonly string[] Keys = ["Name", "TopicId", "Index", "GroupId", "TransactionalId", "Key"];
+
+    private readonly Dictionary<string, List<object>> _ids = [];
+
+    /// <summary>The time from which records count their timestamps. It is recent, or retention would delete them.
+    /// </summary>
+    public long BaseTime { get; } = DateTimeOffset.UtcNow.AddMinutes(-2).ToUnixTimeMilliseconds();
+
+    public static string NameOf(ErrorCode error) => JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{error}");
+
+    public string Request<T>(Api api, short version, T request) where T : Message, IMessage<T>, new() =>
+        $"{api.Key} v{version} {Exchange.Text(Structure(T.Layout, request, new(version, IsResponse: false)))[1..^1]}";
+
+    public JsonObject Response<T>(short version, T response) where T : Message, IMessage<T>, new() =>
+        Structure(T.Layout, response, new(version, IsResponse: true));
+
+    /// <summary>Numbers an id. A member's must have its number before a list shows it, whose order is open.</summary>
+    public string Learn(string kind, object id)
+    {
+        var known = _ids[kind] = _ids.GetValueOrDefault(kind) ?? [];
+        if (!known.Contains(id)) known.Add(id);
+        return $"{kind}#{known.IndexOf(id) + 1}";
+    }
+
+    /// <summary>Beside an error, clients read only these single values.</summary>
+    private static bool CountsBeside(string error, string field) => field == Exchange.Error || Keys.Contains(field)
+        || (error, field) is ("MEMBER_ID_REQUIRED", "MemberId") or ("UNKNOWN_PRODUCER_ID", "LogStartOffset");
+
+    private static string OrderOf(JsonNode? item) => item is JsonObject fields
+        ? $"{string.Join(' ', Keys.Select(key => fields[key]))} {Exchange.Text(item)}"
+        : $"{item}";
+
+    private JsonObject Structure(IEnumerable<Field> fields, object message, Form form)
+    {
+        JsonObject tree = [];
+        foreach (var field in fields.Where(one => one.Versions.Contains(form.Version) && !Open.Contains(one.Name)))
+        {
+            var value = field.For(form.Version, flexible: false).ValueIn(message);
+            if (value is ErrorCode.None || (!form.IsResponse && field.Tag >= 0)) continue;
+            var node = Value(field, value, form);
+            if (node is not null && !(form.IsResponse && node is JsonArray { Count: 0 })) tree[field.Name] = node;
+        }
+        if (tree[Exchange.Error] is { } error)
+            foreach (var (name, node) in tree.ToList())
+                if (node is JsonValue && !CountsBeside($"{error}", name)) tree.Remove(name);
+        return tree;
+    }
+
+    private JsonNode? Value(Field field, object? value, Form form) => (field.Name, value) switch
+    {
+        (_, null) => null,
+        (_, Records records) => Batches(records.Memory.Span, form),
+        (_, byte[] bytes) => Payload(field.Name, bytes),
+        ("Replicas" or "Isr", int[] { Length: > 0 }) when form.IsResponse => "brokers",
+        (_, Array items) => new JsonArray([.. items.Cast<object>().Select(item => Value(field, item, form))
+            .OrderBy(item => form.IsResponse ? OrderOf(item) : "", StringComparer.Ordinal)]),
+        _ when field.Fields is { } fields => Structure(fields, value, form),
+        (_, ErrorCode error) => NameOf(error),
+        (_, bool yes) => yes ? "true" : "false",
+        (_, Guid id) => id == Guid.Empty ? null : id == MadeUpTopic ? "made-up" : Learn("topic", id),
+        (_, int.MinValue) => null,
+        ("ProducerId" or "ProducerIdFilters", long id) => Producer(id),
+        ("SessionId", int id and not (0 or MadeUpId)) => Learn("session", id),
+        ("LeaderId" or "NodeId" or "BrokerIds" or "Replicas", >= 0 and < MadeUpId) => "broker",
+        ("MemberId" or "Leader", string id and not ("" or MadeUpMember)) =>
+            _ids.GetValueOrDefault("member")?.Contains(id) == true ? Learn("member", id) : "member",
+        ("Timestamp" or "LastTimestamp" or "LogAppendTimeMs" or "StartTimeMs", long time) => Time(time),
+        _ => Text($"{value}"),
+    };
+
+    private string Producer(long id) => id is < 0 or MadeUpId ? $"{id}" : Learn("producer", id);
+
+    private string Time(long time) => time <= 0 ? $"{time}"
+        : time - BaseTime is >= 0 and < 1000 ? $"t+{time - BaseTime}"
+        : time - BaseTime >= TimeSpan.MillisecondsPerDay ? "tomorrow" : "now";
+
+    private string Text(string text) => text.Replace(prefix, "…", StringComparison.Ordinal) is var own
+        && own.Length <= MaxText ? own : $"{own[..8]}({text.Length} long)";
+
+    private string Text(bool exists, ReadOnlySpan<byte> bytes) => exists ? Text(Encoding.Latin1.GetString(bytes)) : "null";
+
+    private string Payload(string field, byte[] bytes) =>
+        field == "Metadata" && ConsumerProtocol.ReadSubscription(new([.. bytes])) is { } subscription
+            ? $"reads({string.Join(',', subscription.Topics.Select(Text))})"
+                + $"owns({string.Join(',', subscription.Owned.Select(one => Text($"{one}")))})"
+        : bytes.Length > 0 && ConsumerProtocol.ReadAssignment(new([.. bytes])) is { } assigned
+            ? $"gets({string.Join(',', assigned.Select(one => Text($"{one}")))})"
+            : Text(Convert.ToHexString(bytes));
+
+    /// <summary>A response may end with part of a batch.</summary>
+    private JsonArray Batches(ReadOnlySpan<byte> bytes, Form form)
+    {
+        List<JsonNode> batches = [];
+        try
+        {
+            while (bytes.Length > RecordBatch.MagicAt && new RecordBatch(bytes).Size is var size && size <= bytes.Length)
+            {
+                batches.Add(OldMessage.Begins(bytes) ? Message(bytes[..size]) : Batch(new(bytes[..size]), form));
+                bytes = bytes[size..];
+            }
+            if (!form.IsResponse && bytes.Length > 0) batches.Add("truncated");
+        }
+        catch (Exception e) when (e is UnreadableRecordsException or ArgumentException or InvalidDataException)
+        {
+            batches.Add("unreadable");
+        }
+        return new([.. batches]);
+    }
+
+    private string Message(ReadOnlySpan<byte> bytes)
+    {
+        var old = OldMessage.Read(ref bytes, 0);
+        return $"format{old.Magic}@{old.Offset}:"
+            + (old.Codec == Compression.None ? Text(old.HasValue, old.Value) : $"{old.Codec}");
+    }
+
+    private JsonNode Batch(RecordBatch batch, Form form)
+    {
+        if (batch.Crc != batch.ComputeCrc()) return "wrong-checksum";
+        JsonObject tree = new() { ["Offsets"] = $"{batch.BaseOffset}..{batch.LastOffset}" };
+        if (form.IsResponse) (tree["LeaderEpoch"], tree["MaxTime"]) = ($"{batch.LeaderEpoch}", Time(batch.MaxTimestamp));
+        if (batch.Magic != RecordBatch.CurrentMagic) tree["Magic"] = $"{batch.Magic}";
+        if (batch.Attributes != 0) tree["Attributes"] = $"0x{batch.Attributes:x}";
+        if (batch.Count != batch.LastOffsetDelta + 1) tree["Count"] = $"{batch.Count}";
+        if (batch.ProducerId != -1)
+            (tree["ProducerId"], tree["Epoch"], tree["Sequence"]) =
+                (Producer(batch.ProducerId), $"{batch.ProducerEpoch}", $"{batch.BaseSequence}");
+        List<string> records = [];
+        for (var reader = new RecordReader(batch, Decompression.All(batch, MaxRecordBytes)); reader.MoveNext();)
+            records.Add(batch.IsControl ? reader.Key is [.., 1] ? "COMMIT" : "ABORT"
+                : $"{Text(reader.HasKey, reader.Key)}:{Text(reader.HasValue, reader.Value)}@{Time(reader.Timestamp)}"
+                    + string.Concat(reader.HeaderKeys().Select(key => $"+{Text(key)}")));
+        tree["Content"] = string.Join(',', records);
+        return tree;
+    }
+
+    private readonly record struct Form(short Version, bool IsResponse);
+}

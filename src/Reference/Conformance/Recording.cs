@@ -1,0 +1,39 @@
+using System.IO.Compression;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Reference.Hosting;
+
+namespace Reference.Conformance;
+
+/// <summary>A server's transcripts, by the numbers of their conversations. The file is JSON in gzip.</summary>
+internal sealed record Recording(int Format, string Protocol, int Seed, Survey Survey,
+    SortedDictionary<int, ImmutableArray<Exchange>> Conversations)
+{
+    public const int CurrentFormat = 1;
+
+    public static Recording Load(string path)
+    {
+        try
+        {
+            using var file = new GZipStream(File.OpenRead(path), CompressionMode.Decompress);
+            return JsonSerializer.Deserialize(file, RecordingJson.Default.Recording) is { Format: CurrentFormat } read
+                ? read
+                : throw new UserError($"{path} is from a later release. Use that release, or record it again.");
+        }
+        catch (Exception e) when (e is JsonException or InvalidDataException)
+        {
+            throw new UserError($"{path} isn't a recording. Make one with --record.");
+        }
+    }
+
+    public void Save(string path)
+    {
+        using var file = new GZipStream(File.Create(path), CompressionLevel.SmallestSize);
+        JsonSerializer.Serialize(file, this, RecordingJson.Default.Recording);
+    }
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, IgnoreReadOnlyProperties = true, UseStringEnumConverter = true,
+    RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(Recording))]
+internal sealed partial class RecordingJson : JsonSerializerContext;
