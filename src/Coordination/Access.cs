@@ -35,7 +35,7 @@ public static class Access
         if (acl.Entries.IsEmpty) return null;
 
         var entries = ImmutableArray.CreateBuilder<Acl>();
-        foreach (var entry in acl.Entries)
+        foreach (var entry in acl.Entries.Distinct())
         {
             if (entry.Scheme != "auth")
             {
@@ -52,7 +52,7 @@ public static class Access
             }
             if (!proven) return null;
         }
-        return new([.. entries.Distinct()]);
+        return new(entries.ToImmutable());
     }
 
     /// <summary>Returns whether the identities that replace <c>auth</c> would add too much to a request. Followers

@@ -75,7 +75,7 @@ public partial class Server
         CreateRequest r)
     {
         if (r.HasTtl && CheckTtl(r.TtlMs) is var error and not ErrorCode.Ok) return Refused(error);
-        if (!Enum.IsDefined(r.Mode) || !r.Path.Contains('/')) return Refused(ErrorCode.BadArguments);
+        if (!Enum.IsDefined(r.Mode) || !NamesParent(r.Path)) return Refused(ErrorCode.BadArguments);
         if (Access.Resolve(r.Acl, callers) is not { } acl) return Refused(ErrorCode.InvalidAcl);
         if (tree.Find(Paths.Parent(r.Path)) is not { } parent) return Refused(ErrorCode.NoNode);
         if (!Access.Allows(parent.Acl, Permissions.Create, callers)) return Refused(ErrorCode.NoAuth);
@@ -126,7 +126,7 @@ public partial class Server
     [Rule("COORD-PREP-6")]
     protected virtual Operation PrepareDelete(Tree tree, ImmutableArray<Identity> callers, DeleteRequest r)
     {
-        if (!r.Path.Contains('/') || Paths.IsReserved(r.Path)) return Refused(ErrorCode.BadArguments);
+        if (!NamesParent(r.Path) || Paths.IsReserved(r.Path)) return Refused(ErrorCode.BadArguments);
         if (tree.Find(Paths.Parent(r.Path)) is not { } parent) return Refused(ErrorCode.NoNode);
         if (!Access.Allows(parent.Acl, Permissions.Delete, callers)) return Refused(ErrorCode.NoAuth);
         if (tree.Find(r.Path) is not { } node) return Refused(ErrorCode.NoNode);
@@ -177,7 +177,7 @@ public partial class Server
     protected virtual Operation PrepareDeleteContainer(Tree tree, ImmutableArray<Identity> callers,
         DeleteContainerRequest r)
     {
-        if (!r.Path.Contains('/') || Paths.IsReserved(r.Path)) return Refused(ErrorCode.BadArguments);
+        if (!NamesParent(r.Path) || Paths.IsReserved(r.Path)) return Refused(ErrorCode.BadArguments);
         if (tree.Find(Paths.Parent(r.Path)) is not { } parent || tree.Find(r.Path) is not { } node)
             return Refused(ErrorCode.NoNode);
         if (!Access.Allows(parent.Acl, Permissions.Delete, callers)) return Refused(ErrorCode.NoAuth);
@@ -204,6 +204,8 @@ public partial class Server
     /// operation changes no data.</summary>
     [Rule("COORD-PREP-9")]
     private static Fail Refused(ErrorCode error) => new(error, -1);
+
+    private static bool NamesParent(string path) => path.Contains('/') && !path.Contains('\0');
 
     private static bool IsExpected(int expected, int actual) => expected == -1 || expected == actual;
 

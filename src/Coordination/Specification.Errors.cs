@@ -15,7 +15,7 @@ public sealed partial record Specification
         OpenSessionRequest => Unless(!Sessions.Contains(caller.Session), SessionExpired),
         _ when !Sessions.Contains(caller.Session) => SessionExpired,
         CreateRequest { HasTtl: true } => Unimplemented,        // as with a server's default settings
-        CreateRequest r => Unless(Enum.IsDefined(r.Mode) && r.Path.Contains('/'), BadArguments)
+        CreateRequest r => Unless(Enum.IsDefined(r.Mode) && IsSearchable(r.Path), BadArguments)
             ?? Unless(caller.ResolveAcl(r.Acl) is not null, InvalidAcl)
             ?? Needs(caller, Permissions.Create, ParentOf(r.Path))
             ?? Unless(IsPath(PathOf(r)), BadArguments)
@@ -54,6 +54,8 @@ public sealed partial record Specification
 
     private static ErrorCode? Unless(bool isMet, ErrorCode error) => isMet ? null : error;
 
+    private static bool IsSearchable(string path) => path.Contains('/') && !path.Contains('\0');
+
     private static bool IsDeletable(string path) =>
-        path.Contains('/') && path is not ("/" or "/zookeeper" or "/zookeeper/config" or "/zookeeper/quota");
+        IsSearchable(path) && path is not ("/" or "/zookeeper" or "/zookeeper/config" or "/zookeeper/quota");
 }

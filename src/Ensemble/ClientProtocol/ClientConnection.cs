@@ -273,7 +273,7 @@ public sealed class ClientConnection : IDisposable
         {
             if (Login.Pass(RequestReading.Read(frame.Span, out var xid), frame.Span, ref xid) is not { } request)
                 continue;
-            if (xid >= 0) _inFlight.Enqueue((xid, request, now.NowMs));
+            if (xid is not (SpecialXid.Ping or SpecialXid.Auth)) _inFlight.Enqueue((xid, request, now.NowMs));
             Interlocked.Increment(ref _outstanding);
             Stats.CountReceived();
             Heavy.NoteRequest(xid, request, frame.Length);
@@ -336,7 +336,7 @@ public sealed class ClientConnection : IDisposable
     private Request? TakeInFlight(int xid, long nowMs, out long receivedMs)
     {
         receivedMs = nowMs;
-        if (xid < 0 || !_inFlight.TryPeek(out var first) || first.Xid != xid) return null;
+        if (!_inFlight.TryPeek(out var first) || first.Xid != xid) return null;
         _inFlight.TryDequeue(out _);
         receivedMs = first.ReceivedMs;
         return first.Request;

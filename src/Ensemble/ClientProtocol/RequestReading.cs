@@ -9,13 +9,22 @@ namespace Reference.Ensemble.ClientProtocol;
 public static class RequestReading
 {
     /// <summary>Decodes a client's request, and the number (xid) that the client gave to the request.</summary>
-    /// <exception cref="MalformedFrameException">The frame's content doesn't match its opcode.</exception>
+    /// <exception cref="MalformedFrameException">The header or a login is unreadable.</exception>
+    [Rule("COORD-WIRE-1"), Rule("COORD-WIRE-2")]
     public static Request Read(ReadOnlySpan<byte> frame, out int xid)
     {
         var reader = new JuteReader(frame);
         var header = reader.Read<RequestHeader>();
-        xid = header.Xid;
-        return Body(ref reader, (Opcode)header.Type);
+        var opcode = (Opcode)header.Type;
+        xid = opcode == Opcode.Ping ? SpecialXid.Ping : header.Xid;
+        try
+        {
+            return Body(ref reader, opcode);
+        }
+        catch (MalformedFrameException) when (opcode != Opcode.Auth)
+        {
+            return Unreadable(opcode);
+        }
     }
 
     private static Request Body(ref JuteReader reader, Opcode opcode)
@@ -56,12 +65,14 @@ public static class RequestReading
 
     private static RefusedRequest BadArguments(Opcode opcode) => new((int)opcode, ErrorCode.BadArguments);
 
+    private static RefusedRequest Unreadable(Opcode opcode) => new((int)opcode, ErrorCode.MarshallingError);
+
     private static ReconfigRequest Reconfig(in ReconfigRecord r) =>
         new(r.Joining ?? "", r.Leaving ?? "", r.Members ?? "", r.FromVersion);
 
     private static Request PathRequest(in PathRecord r, Opcode opcode) => (r.Path, opcode) switch
     {
-        (null, _) => BadArguments(opcode),
+        (null, _) => Unreadable(opcode),
         (_, Opcode.Sync) => new SyncRequest(r.Path),
         (_, Opcode.GetAcl) => new GetAclRequest(r.Path),
         _ => new GetAllChildrenNumberRequest(r.Path),
@@ -69,7 +80,7 @@ public static class RequestReading
 
     private static Request Read(in ReadRecord r, Opcode opcode) => (r.Path, opcode) switch
     {
-        (null, _) => BadArguments(opcode),
+        (null, _) => Unreadable(opcode),
         (_, Opcode.GetData) => new GetDataRequest(r.Path, r.Watch),
         (_, Opcode.Exists) => new ExistsRequest(r.Path, r.Watch),
         _ => new GetChildrenRequest(r.Path, r.Watch, WantsStat: opcode == Opcode.GetChildren2),
@@ -77,16 +88,17 @@ public static class RequestReading
 
     private static Request Create(in CreateRecord r, Opcode opcode)
     {
-        if (r.Path is null || r.Flags is < (int)CreateMode.Persistent or > (int)CreateMode.PersistentSequentialWithTtl)
-            return BadArguments(opcode);
+        if (r.Path is null) return Unreadable(opcode);
         return new CreateRequest(r.Path, r.Data, AclRecord.ToList(r.Acl), (CreateMode)r.Flags,
             WantsStat: opcode != Opcode.Create);
     }
 
-    private static Request CreateTtl(in CreateTtlRecord r) =>
-        Create(r.Create, Opcode.CreateTtl) is CreateRequest { HasTtl: true } create
-            ? create with { TtlMs = r.TtlMs }
-            : BadArguments(Opcode.CreateTtl);
+    private static Request CreateTtl(in CreateTtlRecord r) => Create(r.Create, Opcode.CreateTtl) switch
+    {
+        CreateRequest { HasTtl: true } create => create with { TtlMs = r.TtlMs },
+        CreateRequest => BadArguments(Opcode.CreateTtl),
+        var refused => refused,
+    };
 
     private static Request SetData(in SetDataRecord r) =>
         r.Path is null ? BadArguments(Opcode.SetData) : new SetDataRequest(r.Path, r.Data, r.Version);
@@ -96,14 +108,14 @@ public static class RequestReading
 
     private static Request DeleteOrCheck(in PathAndNumber r, Opcode opcode) => (r.Path, opcode) switch
     {
-        (null, _) => BadArguments(opcode),
+        (null, _) => Unreadable(opcode),
         (_, Opcode.Delete) => new DeleteRequest(r.Path, r.Number),
         _ => new CheckRequest(r.Path, r.Number),
     };
 
     private static Request WatchRequest(in PathAndNumber r, Opcode opcode) => (r.Path, opcode) switch
     {
-        (null, _) => BadArguments(opcode),
+        (null, _) => Unreadable(opcode),
         (_, Opcode.AddWatch) => new AddWatchRequest(r.Path, (WatchMode)r.Number),
         (_, Opcode.CheckWatches) => new CheckWatchesRequest(r.Path, (WatcherType)r.Number),
         _ => new RemoveWatchesRequest(r.Path, (WatcherType)r.Number),
@@ -114,7 +126,7 @@ public static class RequestReading
         var operations = ImmutableArray.CreateBuilder<WriteRequest>(r.Operations!.Length);
         foreach (ref readonly var item in r.Operations.AsSpan())
         {
-            if (Operation(item) is not WriteRequest operation) return BadArguments(Opcode.Multi);
+            if (Operation(item) is not WriteRequest operation) return Unreadable(Opcode.Multi);
             operations.Add(operation);
         }
 
@@ -127,7 +139,7 @@ public static class RequestReading
         foreach (ref readonly var item in r.Operations.AsSpan())
         {
             var operation = Operation(item);
-            if (operation is not (GetDataRequest or GetChildrenRequest)) return BadArguments(Opcode.MultiRead);
+            if (operation is not (GetDataRequest or GetChildrenRequest)) return Unreadable(Opcode.MultiRead);
             operations.Add(operation);
         }
 

@@ -59,6 +59,7 @@ public sealed record RequestType(int Index, string Name, string ShortName, bool 
         CheckRequest => Check,
         MultiRequest => Multi,
         MultiReadRequest => MultiRead,
+        SetWatchesRequest => SetWatches,
         AddWatchRequest => AddWatch,
         CheckWatchesRequest => CheckWatches,
         RemoveWatchesRequest => RemoveWatches,

@@ -34,7 +34,7 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
         || acl.Entries.Any(entry => entry.Permissions.HasFlag(permission) && Matches(entry));
 
     public override AclList? ResolveAcl(AclList acl) =>
-        acl.Entries.Any() && acl.Entries.All(IsValid) ? new([.. acl.Entries.SelectMany(Expand).Distinct()]) : null;
+        acl.Entries.Any() && acl.Entries.All(IsValid) ? new([.. acl.Entries.Distinct().SelectMany(Expand)]) : null;
 
     private bool Matches(Acl entry) => entry.Scheme switch
     {

@@ -34,6 +34,8 @@ public class AccessTests
         Assert.Equal(List(new Acl(Permissions.All, "digest", Alice.Id)),
             Reference.Coordination.Access.Resolve(auth, [ClientIp, Alice]));
         Assert.Null(Reference.Coordination.Access.Resolve(auth, [ClientIp]));
+        var named = new Acl(Permissions.All, "digest", Alice.Id);
+        Assert.Equal(List(named, named), Reference.Coordination.Access.Resolve(List(named, auth.Entries[0]), [Alice]));
     }
 
     [Fact, Trait("Rule", "COORD-ACL-2")]

@@ -23,6 +23,7 @@ public class ServerPreparationTests
         client.Call(Requests.Create("/locked", acl: Locked));
         Assert.Equal(ErrorCode.BadArguments, client.Error(Requests.Create("a", acl: AclList.Empty)));
         Assert.Equal(ErrorCode.BadArguments, client.Error(Requests.Create("/b", (CreateMode)9)));
+        Assert.Equal(ErrorCode.BadArguments, client.Error(Requests.Create("/no/\0", acl: AclList.Empty)));
         Assert.Equal(ErrorCode.InvalidAcl, client.Error(Requests.Create("/no/b", acl: AclList.Empty)));
         Assert.Equal(ErrorCode.NoNode, client.Error(Requests.Create("/no/b")));
         Assert.Equal(ErrorCode.NoAuth, client.Error(Requests.Create("/locked/..")));
@@ -42,7 +43,7 @@ public class ServerPreparationTests
         client.Create("/a/b");
         client.Call(Requests.Create("/locked", acl: Locked));
         Assert.Equal(ErrorCode.BadArguments, client.Error(new DeleteRequest("a", -1)));
-        Assert.All(["/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config"],
+        Assert.All(["/no/\0", "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config"],
             path => Assert.Equal(ErrorCode.BadArguments, client.Error(new DeleteRequest(path, -1))));
         Assert.Equal(ErrorCode.NoNode, client.Error(new DeleteRequest("/no/b", -1)));
         Assert.Equal(ErrorCode.NoAuth, client.Error(new DeleteRequest("/locked/b", -1)));

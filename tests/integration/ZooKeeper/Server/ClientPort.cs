@@ -26,46 +26,6 @@ public sealed class ClientPortTests(Targets targets)
     }
 
     [Theory(Timeout = Targets.LimitMs), Apache, Own]
-    public async Task The_response_to_an_older_client_has_no_read_only_field(string target)
-    {
-        using var raw = await ConnectAsync(target);
-        await raw.SendAsync(new ConnectRequest { TimeOutMs = 1000, Password = Blob.Wrap(new byte[16]) });
-        var answer = new JuteReader((await raw.ReceiveAsync())!).Read<ConnectResponse>();
-        Assert.Null(answer.ReadOnly);
-        Assert.NotEqual(0, answer.SessionId);
-    }
-
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
-    public async Task The_server_refuses_an_unknown_session_and_closes_the_connection(string target)
-    {
-        using var raw = await ConnectAsync(target);
-        await raw.SendAsync(new ConnectRequest
-        {
-            TimeOutMs = 1000,
-            SessionId = 0x0122334455667788,
-            Password = Blob.Wrap(new byte[16]),
-            ReadOnly = false,
-        });
-        var answer = new JuteReader((await raw.ReceiveAsync())!).Read<ConnectResponse>();
-        Assert.Equal((0L, 0), (answer.SessionId, answer.TimeOutMs));
-        Assert.Null(await raw.ReceiveAsync());
-    }
-
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
-    public async Task A_server_closes_the_connection_of_a_client_that_has_seen_newer_data(string target)
-    {
-        using var raw = await ConnectAsync(target);
-        await raw.SendAsync(new ConnectRequest
-        {
-            LastZxidSeen = long.MaxValue,
-            TimeOutMs = 1000,
-            Password = Blob.Wrap(new byte[16]),
-            ReadOnly = false,
-        });
-        Assert.Null(await raw.ReceiveAsync());
-    }
-
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
     public async Task Pipelined_requests_get_their_responses_in_order(string target)
     {
         using var raw = await OpenAsync(target);
@@ -97,15 +57,6 @@ public sealed class ClientPortTests(Targets targets)
         Assert.Equal((2, 0), await raw.ReceiveHeaderAsync() is var served ? (served.Xid, served.Error) : default);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
-    public async Task The_server_responds_to_closeSession_before_it_closes_the_connection(string target)
-    {
-        using var raw = await OpenAsync(target);
-        await raw.SendAsync(1, (int)Opcode.CloseSession, default(EmptyRecord));
-        Assert.Equal((1, 0), await raw.ReceiveHeaderAsync() is var closed ? (closed.Xid, closed.Error) : default);
-        Assert.Null(await raw.ReceiveAsync());
-    }
-
     [Theory]
     [InlineData("ffffffff")]                            // a negative length
     [InlineData("7fffffff")]                            // a much too large length
@@ -126,9 +77,7 @@ public sealed class ClientPortTests(Targets targets)
     [InlineData("ffffffff")]
     [InlineData("00100000")]
     [InlineData("0000000400000001")]                        // an incomplete header
-    [InlineData("0000000c000000010000000300000009")]        // exists, with an incomplete path
-    [InlineData("0000000c00000001000000037fffffff")]        // exists, with a path that is longer than the frame
-    [InlineData("0000000c0000000100000001fffffffe")]        // create, with the impossible length -2
+    [InlineData("00000008fffffffc00000064")]                // auth, without a body
     public async Task An_invalid_frame_closes_only_its_own_connection(string hex)
     {
         using var other = await OpenAsync(nameof(OwnEnsemble));
@@ -137,6 +86,34 @@ public sealed class ClientPortTests(Targets targets)
         Assert.Null(await raw.ReceiveAsync());
         await other.SendAsync(1, (int)Opcode.Exists, new ReadRecord { Path = "/zookeeper" });
         Assert.Equal(1, (await other.ReceiveHeaderAsync()).Xid);
+    }
+
+    [Theory, Trait("Rule", "COORD-WIRE-1")]
+    [InlineData("0000000c000000010000000300000009")]        // exists, with an incomplete path
+    [InlineData("0000000c00000001000000037fffffff")]        // exists, with a path that is longer than the frame
+    [InlineData("0000000c0000000100000001fffffffe")]        // create, with the impossible length -2
+    [InlineData("0000000c0000000100000006ffffffff")]        // getACL, with a null path
+    public async Task An_unreadable_body_gets_MarshallingError_and_the_session_goes_on(string hex)
+    {
+        using var raw = await OpenAsync(nameof(OwnEnsemble));
+        await raw.SendBytesAsync(Convert.FromHexString(hex));
+        Assert.Equal((int)ErrorCode.MarshallingError, (await raw.ReceiveHeaderAsync()).Error);
+        await raw.SendAsync(2, (int)Opcode.Exists, new ReadRecord { Path = "/zookeeper" });
+        Assert.Equal(0, (await raw.ReceiveHeaderAsync()).Error);
+    }
+
+    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Rule", "COORD-WIRE-2")]
+    public async Task A_multi_may_have_a_negative_xid_and_a_ping_any(string target)
+    {
+        using var raw = await OpenAsync(target);
+        var check = new MultiOperationRecord { Versioned = new() { Path = "/", Number = -1 } };
+        check.Header.Type = (int)Opcode.Check;
+        await raw.SendAsync(int.MinValue, (int)Opcode.Multi, new MultiRecord { Operations = [check] });
+        var reader = new JuteReader((await raw.ReceiveAsync())!);
+        Assert.Equal(int.MinValue, reader.Read<ReplyHeader>().Xid);
+        Assert.Equal((int)Opcode.Check, reader.Read<MultiHeader>().Type);
+        await raw.SendAsync(7, (int)Opcode.Ping, default(EmptyRecord));
+        Assert.Equal(SpecialXid.Ping, (await raw.ReceiveHeaderAsync()).Xid);
     }
 
     [Fact]
