@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Reference.Conformance;
 using Reference.Conformance.Kafka;
+using Reference.Conformance.ZooKeeper;
 using Reference.Hosting;
 using Spectre.Console;
 
@@ -11,7 +12,7 @@ internal sealed class ConformCommand
 {
     private const int DefaultConversations = 400, DefaultSeconds = 80, ShrinkingSeconds = 120;
 
-    private static readonly Protocol[] Protocols = [new KafkaProtocol()];
+    private static readonly Protocol[] Protocols = [new KafkaProtocol(), new ZooKeeperProtocol()];
 
     private readonly Argument<string> _address = new("ADDRESS")
     {

@@ -1,0 +1,27 @@
+using Reference.Coordination;
+using Reference.Wire.Jute;
+
+namespace Reference.Conformance.ZooKeeper;
+
+internal static class Acls
+{
+    /// <summary>The user who cleans up. Each ACL but the open one gives it all permissions.</summary>
+    public const string Cleaner = "cleaner";
+
+    public static readonly AclRecord[] Open = AclRecord.Of(AclList.Open);
+
+    public static readonly AclRecord OfCleaner = Entry(Permissions.All, "digest", DigestOf(Cleaner));
+
+    public static string CredentialsOf(string user) => $"{user}:right";
+
+    public static string DigestOf(string user) => Access.Digest(CredentialsOf(user));
+
+    public static AclRecord Entry(Permissions permissions, string? scheme, string? id) =>
+        new() { Permissions = (int)permissions, Identity = new() { Scheme = scheme, Id = id } };
+
+    public static string Shown(IEnumerable<AclRecord>? acl) =>
+        acl is null ? "null" : $"[{string.Join(' ', acl.Select(Shown))}]";
+
+    public static string Shown(AclRecord entry) =>
+        $"{Call.Shown(entry.Identity.Scheme)}:{Call.Shown(entry.Identity.Id)}:{entry.Permissions}";
+}

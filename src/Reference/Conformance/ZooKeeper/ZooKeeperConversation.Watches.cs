@@ -1,0 +1,54 @@
+using Reference.Coordination;
+using Reference.Wire.Jute;
+
+namespace Reference.Conformance.ZooKeeper;
+
+internal sealed partial class ZooKeeperConversation
+{
+    /// <summary>Marks a request that ZooKeeper before 3.9 may apply to another watch than the one that it means.
+    /// </summary>
+    public const string Overlap = "(the path has had another watch)";
+
+    private readonly List<(SessionLink Link, string? Path, WatchKind Kind)> _watches = [];
+
+    private Call Watch() => Below(10) switch
+    {
+        < 4 => Read(watch: true),
+        < 6 => AddWatch(ZnodeOrRoot(), Mostly(Below(2), 2, -1)),
+        < 9 => CheckOrRemoveWatches(),
+        _ => SetWatches(),
+    };
+
+    private static Call AddWatch(string path, int mode) => Call.On(Opcode.AddWatch, path, "Mode", mode) with
+    {
+        Watches = [(path, mode == 0 ? WatchKind.Persistent : WatchKind.Recursive)],
+    };
+
+    private Call CheckOrRemoveWatches()
+    {
+        var (opcode, type) = (Any(Opcode.CheckWatches, Opcode.RemoveWatches), Mostly(1 + Below(3), 0, 6));
+        if (OneIn(Offers(ZooKeeperSurvey.WatchKinds) ? 3 : 20)) type = Any(4, 5);
+        var latest = _watches.FindLast(watch => watch.Link == _clients.GetValueOrDefault(_client)).Path;
+        // For a path without a slash, the answer of ZooKeeper 3.8 depends on the watches of strangers.
+        var path = !OneIn(3) && latest is ['/', ..] ? latest : $"{_root}/a";
+        return Call.On(opcode, path, "Type", type) with
+        {
+            Watches = opcode == Opcode.RemoveWatches && type is 1 or 2 ? [(path, WatchKind.Data)] : [],
+        };
+    }
+
+    private Call SetWatches() => Call.SetWatches(_view.Seen(Any(0, 0, 1, 2, 5)),
+        Several(Any(3, 3, 5), () => Several(Any(0, 0, 1, 1, 2), WatchedPath)));
+
+    private string WatchedPath() => OneIn(3) ? ZnodeOrRoot() : _root + Any("", "/a", "/b", "/a/c");
+
+    /// <summary>Notes a request's watches, and marks it with <see cref="Overlap"/> if that applies.</summary>
+    private Call WithOverlap(SessionLink link, Call call)
+    {
+        _watches.AddRange(call.Watches.Select(watch => (link, watch.Path, watch.Kind)));
+        var overlaps = _watches.Exists(old => call.Opcode == Opcode.CheckWatches
+            ? old.Path == call.Path && (old.Link != link || old.Kind != WatchKind.Data)
+            : old.Link == link && call.Watches.Any(watch => watch.Path == old.Path && watch.Kind != old.Kind));
+        return overlaps && !Offers(ZooKeeperSurvey.WatchKinds) ? call.Remarking(Overlap) : call;
+    }
+}

@@ -1,0 +1,102 @@
+using Reference.Coordination;
+using Reference.Wire.Jute;
+
+namespace Reference.Conformance.ZooKeeper;
+
+/// <summary>Learns what a ZooKeeper server offers by trying it, since no request tells.</summary>
+internal static class ZooKeeperSurvey
+{
+    /// <summary>Offered if <see cref="Acls.Cleaner"/> can log in, so that ACLs may lock others out.</summary>
+    public const string Digests = "digests";
+
+    /// <summary>Offered if the server sees the same address of its client as ours does.</summary>
+    public const string Loopback = "loopback";
+
+    /// <summary>Offered if the server tells the kinds of watch on one path apart, as ZooKeeper 3.9 does.</summary>
+    public const string WatchKinds = "kinds of watch";
+
+    public const string MinTimeout = "minSessionTimeout", MaxTimeout = "maxSessionTimeout";
+
+    private const string Ttl = "extendedTypesEnabled", SkipAcl = "skipACL";
+
+    public static readonly string[] CopiedSettings = [MinTimeout, MaxTimeout, Ttl, SkipAcl];
+
+    public static async Task<Survey> RunAsync(Endpoint server, string path)
+    {
+        var survey = new Survey([], [], []);
+        foreach (var (key, asked) in new[] { (MaxTimeout, 3_600_000), (MinTimeout, 1) })
+            survey.Settings[key] = await SessionLink.UseAsync(server,
+                link => Task.FromResult($"{link.Granted?.TimeOutMs}"), SessionLink.NewSession with { TimeOutMs = asked });
+        if (await SessionLink.UseAsync(server, link => link.AskAsync(Call.Create(path, CreateMode.Ephemeral)))
+            is { Error: not ErrorCode.Ok and var refusal })
+            throw new IOException($"creating {path} fails with {refusal}");
+
+        var probes = Probes($"{path}/missing");
+        foreach (var (call, response) in probes.Zip(await Task.WhenAll(probes.Select(call => TryAsync(server, call)))))
+            Offer(call.Api, response is [{ Error: not (ErrorCode.Unimplemented or ErrorCode.MarshallingError) }]);
+        if (probes.Select(call => call.Api).Except(survey.Offers.Keys).ToList() is [_, ..] missing)
+            survey.Notes.Add($"It doesn't serve {string.Join(", ", missing)}.");
+        survey.Settings[Ttl] = survey.Offers.ContainsKey(nameof(Opcode.CreateTtl)) ? "true" : "false";
+
+        Offer(WatchKinds, await AskAsync(Call.On(Opcode.CheckWatches, path, "Type", (int)WatcherType.Persistent))
+            is { Error: not ErrorCode.MarshallingError });
+        Offer(Loopback, await AskAsync(Call.Bare(Opcode.WhoAmI)) is { Error: ErrorCode.Ok } who
+            && who.Body.AsSpan().IndexOf("127.0.0.1"u8) >= 0);
+        await TryAclsAsync(server, $"{path}-locked", survey);
+        return survey;
+
+        void Offer(string name, bool isOffered)
+        {
+            if (isOffered) survey.Offers[name] = "";
+        }
+
+        async Task<Response?> AskAsync(Call call) =>
+            survey.Offers.ContainsKey(call.Api) ? (await TryAsync(server, call)).FirstOrDefault() : null;
+    }
+
+    /// <summary>Returns a request without effect for each opcode that a server may lack.</summary>
+    public static Call[] Probes(string missing) =>
+    [
+        Call.Create(Opcode.Create2, missing, "", Acls.Open, CreateMode.Persistent),
+        Call.Create(Opcode.CreateContainer, missing, "", Acls.Open, CreateMode.Container),
+        Call.Create(Opcode.CreateTtl, missing, "", Acls.Open, CreateMode.PersistentWithTtl),
+        Call.DeleteContainer(missing), Call.Read(Opcode.GetChildren2, missing), Call.On(Opcode.Sync, missing),
+        Call.On(Opcode.GetAcl, missing), Call.SetAcl(missing, Acls.Open), Call.Bare(Opcode.WhoAmI),
+        Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)),
+        Call.On(Opcode.GetEphemerals, missing), Call.On(Opcode.GetAllChildrenNumber, missing),
+        Call.Multi(Opcode.Multi, Call.Delete(missing)), Call.Multi(Opcode.MultiRead, Call.Read(Opcode.GetData, missing)),
+        Call.On(Opcode.AddWatch, missing, "Mode", 0), Call.On(Opcode.CheckWatches, missing, "Type", 1),
+        Call.On(Opcode.RemoveWatches, missing, "Type", 1),
+        Call.SetWatches(default, [], [], []), Call.SetWatches(default, [], [], [], [], []),
+    ];
+
+    private static async Task TryAclsAsync(Endpoint server, string path, Survey survey)
+    {
+        var (read, write) = (Call.Read(Opcode.GetData, path), Call.SetData(path, ""));
+        var responses = await TryAsync(server,
+            Call.Create(Opcode.Create, path, "", [Acls.OfCleaner], CreateMode.Ephemeral), read, write,
+            Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)), read);
+        var successes = responses.ConvertAll(response => response.Error == ErrorCode.Ok);
+        if (successes is [true, _, _, true, true]) survey.Offers[Digests] = "";
+        else survey.Notes.Add("A login with the scheme digest opens no znode for its user, so ACLs aren't compared.");
+        if (successes is not [true, true, true, ..]) return;
+        survey.Settings[SkipAcl] = "yes";
+        survey.Notes.Add("It doesn't enforce ACLs, so ours runs with skipACL=yes.");
+    }
+
+    /// <summary>Returns no responses if one is lost. An unknown request may cost the connection.</summary>
+    private static Task<List<Response>> TryAsync(Endpoint server, params Call[] calls) =>
+        SessionLink.UseAsync(server, async link =>
+        {
+            List<Response> responses = [];
+            try
+            {
+                foreach (var call in calls) responses.Add(await link.AskAsync(call));
+                return responses;
+            }
+            catch (IOException)
+            {
+                return [];
+            }
+        });
+}
