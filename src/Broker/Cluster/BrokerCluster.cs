@@ -37,6 +37,10 @@ public sealed partial class BrokerCluster : ICluster
         (_settings, _session, _clock, _log, _closing) = (settings, session, clock, log, closing);
         Troubles = new(clock, log);
         Entities = new(this);
+        Entities.Changed += changed =>
+        {
+            foreach (var warning in GroupConfigs.Warnings(changed, this)) log.LogWarning("{Warning}", warning);
+        };
         Configs = new(settings, ReadConfig)
         {
             Warn = (topic, warning) => log.LogWarning("topic {Topic}: {Warning}", topic, warning),

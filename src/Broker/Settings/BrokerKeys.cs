@@ -15,8 +15,11 @@ internal static class BrokerKeys
 
     /// <summary>Returns whether a value must stay hidden. A key that no row names exactly can hold anything, unless it
     /// is a listener's form of a known key.</summary>
-    public static bool MayBeSecret(string name) => Secrets.IsSecret(name)
-        || Table.Find(name.Split('.', 4) is ["listener", "name", _, var key] ? key : name) is not { IsPattern: false };
+    public static bool MayBeSecret(string name) =>
+        Secrets.IsSecret(name) || Table.Find(WithoutListener(name)) is not { IsPattern: false };
+
+    public static string WithoutListener(string name) =>
+        name.Split('.', 4) is ["listener", "name", _, var key] ? key : name;
 
     private static Setting[] Protections() =>
     [

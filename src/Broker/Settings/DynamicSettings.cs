@@ -18,7 +18,22 @@ public static class DynamicSettings
         "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
         "log.local.retention.bytes", "log.local.retention.ms", "remote.fetch.max.wait.ms",
         "remote.log.index.file.cache.total.size.bytes", "remote.log.manager.copy.max.bytes.per.second",
-        "remote.log.manager.fetch.max.bytes.per.second",
+        "remote.log.manager.fetch.max.bytes.per.second", "remote.list.offsets.request.timeout.ms",
+        "remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
+        "remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
+        "follower.fetch.last.tiered.offset.enable", "group.consumer.assignment.interval.ms",
+        "group.coordinator.cached.buffer.max.bytes", "group.share.assignment.interval.ms",
+        "group.streams.assignment.interval.ms", "share.coordinator.cached.buffer.max.bytes",
+    ];
+
+    /// <summary>More such keys, which may also follow the prefix of a listener.</summary>
+    private static readonly string[] ToleratedOfListeners =
+    [
+        "sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.principal.to.local.rules",
+        "sasl.kerberos.service.name", "sasl.kerberos.ticket.renew.jitter", "sasl.kerberos.ticket.renew.window.factor",
+        "sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds",
+        "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter", "ssl.keymanager.algorithm",
+        "ssl.protocol", "ssl.provider", "ssl.secure.random.implementation", "ssl.trustmanager.algorithm",
     ];
 
     /// <summary>Returns whether a setting can change while the broker runs.</summary>
@@ -72,6 +87,8 @@ public static class DynamicSettings
         ConnectionKeys.OfListener(name) is not null ? SettingForm.Int(0)
         : name.Split('.', 4) is ["listener", "name", _, "num.network.threads"] ? SettingForm.Int(1)
         : IsDynamic(name) || Tolerated.Contains(name) ? BrokerKeys.Table.Find(name)!.Form
+        : BrokerKeys.WithoutListener(name) is var key && ToleratedOfListeners.Contains(key)
+            ? BrokerKeys.Table.Find(key)!.Form
         : DynamicStores.FormOf(name);
 
     /// <summary>Returns why a value from ZooKeeper has no effect, or null if it has one.</summary>

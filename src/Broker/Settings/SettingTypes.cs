@@ -24,7 +24,8 @@ internal static class SettingTypes
         "metadata.log.max.record.bytes.between.snapshots", "metadata.log.max.snapshot.interval.ms",
         "metadata.log.segment.ms", "metadata.max.retention.bytes", "metadata.max.retention.ms",
         "metrics.sample.window.ms", "min.compaction.lag.ms", "offsets.retention.check.interval.ms", "queued.max.bytes",
-        "queued.max.request.bytes", "remote.log.index.file.cache.total.size.bytes",
+        "queued.max.request.bytes", "remote.list.offsets.request.timeout.ms",
+        "remote.log.index.file.cache.total.size.bytes",
         "remote.log.manager.copy.max.bytes.per.second", "remote.log.manager.fetch.max.bytes.per.second",
         "remote.log.manager.task.interval.ms", "remote.log.manager.task.retry.backoff.max.ms",
         "remote.log.manager.task.retry.backoff.ms", "replica.alter.log.dirs.io.max.bytes.per.second",
@@ -45,7 +46,7 @@ internal static class SettingTypes
 
     private static readonly HashSet<string> Lists =
     [
-        "cleanup.policy", "controller.quorum.bootstrap.servers", "controller.quorum.voters",
+        "cleanup.policy", "controller.quorum.bootstrap.servers", "controller.quorum.voters", "cordoned.log.dirs",
         "follower.replication.throttled.replicas", "group.consumer.assignors", "group.coordinator.rebalance.protocols",
         "kafka.metrics.reporters", "leader.replication.throttled.replicas", "metric.reporters", "process.roles",
         "sasl.enabled.mechanisms", "sasl.kerberos.principal.to.local.rules", "sasl.oauthbearer.expected.audience",

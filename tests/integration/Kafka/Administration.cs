@@ -68,6 +68,31 @@ public sealed class Administration
         Assert.Equal(2, (await MetadataAsync(second.Port)).Topics[0].Partitions[0].LeaderId);
     }
 
+    [Theory]
+    [InlineData(BrokerResource, "sasl.kerberos.min.time.before.relogin", ErrorCode.InvalidRequest)]
+    [InlineData(BrokerResource, "listener.name.plaintext.sasl.login.refresh.buffer.seconds", ErrorCode.InvalidRequest)]
+    [InlineData(Broker.Cluster.GroupConfigs.ResourceType, "streams.session.timeout.ms", ErrorCode.InvalidConfig)]
+    public async Task A_key_that_only_tunes_Kafka_is_checked_stored_and_warned_about(
+        sbyte type, string key, ErrorCode refusal)
+    {
+        using var warnings = new WarningLog();
+        await using var ensemble = TestEnsemble.Start();
+        await using var broker = await TestBroker.StartAsync(1, ensemble.Connect, Patient, log: warnings.Factory);
+        await broker.UntilKnowsBrokers(1);
+        using var connection = await ConnectAsync(broker.Port);
+
+        Assert.Equal((refusal, ErrorCode.None), (await Set("many"), await Set("580")));
+
+        Assert.Contains("no effect", await warnings.NextWithAsync(key));
+        var described = await connection.Send(Apis.DescribeConfigs,
+            new() { Resources = [new() { Type = type, Name = "1", Keys = [key] }] });
+        Assert.Equal("580", described.Results[0].Configs[0].Value);
+
+        async Task<ErrorCode> Set(string value) => (await connection.Send(Apis.IncrementalAlterConfigs,
+            new() { Resources = [new() { Type = type, Name = "1", Configs = [new() { Name = key, Value = value }] }] }))
+            .Results[0].Error;
+    }
+
     [Fact, Trait("Rule", "CTRL-CONFIG-5")]
     public async Task A_broker_setting_takes_effect_at_once_or_is_warned_about_or_is_refused()
     {

@@ -31,8 +31,12 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         {
             foreach (var config in result.Configs)
             {
-                var key = result.Type == GroupConfigs.ResourceType ? $"group.{config.Name}" : config.Name;
-                (var row, config.Type) = result.Type == TopicType ? TopicRows.GetValueOrDefault(key) : BrokerRow(key);
+                (var row, config.Type) = result.Type switch
+                {
+                    TopicType => TopicRows.GetValueOrDefault(config.Name),
+                    GroupConfigs.ResourceType => GroupConfigs.RowOf(config.Name),
+                    _ => BrokerRow(config.Name),
+                };
                 if (request.IncludeDocumentation && row is not null) config.Documentation = DocumentationOf(row);
             }
         }
