@@ -27,7 +27,7 @@ for name in nc netcat; do ln -s nc.openbsd usr/bin/$name; done
 for name in $(busybox --list); do [ -e "usr/bin/$name" ] || ln -s busybox "usr/bin/$name"; done
 kafkas=(kafka-{acls,broker-api-versions,cluster,configs,console-consumer,console-producer,consumer-groups}
   kafka-{delete-records,dump-log,features,get-offsets,leader-election,log-dirs,metadata-quorum,reassign-partitions}
-  kafka-{run-class,server-start,storage,topics,transactions} zookeeper-{server-start,shell})
+  kafka-{run-class,server-start,server-stop,storage,topics,transactions} zookeeper-{server-start,server-stop,shell})
 for name in "${kafkas[@]}" "${kafkas[@]/%/.sh}" zkCli.sh zkServer.sh cub dub ub; do
   ln -s ../../Reference "usr/bin/$name"
 done

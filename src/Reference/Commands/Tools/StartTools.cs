@@ -5,15 +5,16 @@ namespace Reference.Commands;
 /// <summary>Apache's scripts that start a server.</summary>
 internal static class StartTools
 {
-    /// <summary>Runs <c>kafka-server-start FILE [--override key=value]…</c>.</summary>
+    /// <summary>Runs <c>kafka-server-start [-daemon] FILE [--override key=value]…</c>.</summary>
     public static Task<int> StartKafkaAsync(string[] arguments) =>
-        BrokerImage.StandsForVariables(FileFirst("kafka-server-start", arguments)[0])
-            ? Root.RunAsync(["container", "broker", .. arguments[1..]])
-            : Root.RunAsync(["broker", "--config", .. arguments]);
+        StartAsync("kafka-server-start", "kafkaServer.out", arguments, (path, options) =>
+            BrokerImage.StandsForVariables(path)
+                ? Root.RunAsync(["container", "broker", .. options])
+                : Root.RunAsync(["broker", "--config", path, .. options]));
 
-    /// <summary>Runs <c>zookeeper-server-start FILE</c>.</summary>
+    /// <summary>Runs <c>zookeeper-server-start [-daemon] FILE</c>.</summary>
     public static Task<int> StartZooKeeperAsync(string[] arguments) =>
-        StartEnsembleAsync(FileFirst("zookeeper-server-start", arguments)[0], arguments[1..]);
+        StartAsync("zookeeper-server-start", "zookeeper.out", arguments, StartEnsembleAsync);
 
     /// <summary>Starts an ensemble server with ZooKeeper's defaults, from a file or else from the variables.</summary>
     public static Task<int> StartEnsembleAsync(string? path, params string[] options)
@@ -31,10 +32,13 @@ internal static class StartTools
         ]);
     }
 
-    private static string[] FileFirst(string name, string[] arguments) => arguments switch
+    private static Task<int> StartAsync(
+        string name, string output, string[] arguments, Func<string, string[], Task<int>> serve)
     {
-        ["-daemon", ..] => throw new UserError($"{name} has no -daemon here: end the line with & instead"),
-        [[not '-', ..], ..] => arguments,
-        _ => throw new UserError($"USAGE: {name} FILE [--override property=value]*"),
-    };
+        if (arguments is [[not '-', ..] path, .. var options]) return serve(path, options);
+        if (arguments is not ["-daemon", [not '-', ..] file, ..])
+            throw new UserError($"USAGE: {name} [-daemon] FILE [--override property=value]*");
+        Daemon.Start("LOG_DIR", output, file, [name, .. arguments[1..]]).Dispose();
+        return Task.FromResult(ExitCodes.Success);
+    }
 }

@@ -60,6 +60,8 @@ internal static class ToolNames
         new("kafka-run-class", ToolFamily.Kafka, RunClassAsync),
         new("kafka-server-start", ToolFamily.Kafka, StartTools.StartKafkaAsync),
         new("zookeeper-server-start", ToolFamily.Kafka, StartTools.StartZooKeeperAsync),
+        Kafka("kafka-server-stop", StopTools.MakeKafka, new()),
+        Kafka("zookeeper-server-stop", StopTools.MakeZooKeeper, new()),
         new("zookeeper-shell", ToolFamily.Kafka, ZnodeShell.RunAsKafkasAsync),
         new("zkCli", ToolFamily.ZooKeeper, ZnodeShell.RunAsync),
         new("zkServer", ToolFamily.ZooKeeper, ZkServerTool.RunAsync),

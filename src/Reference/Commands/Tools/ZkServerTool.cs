@@ -8,6 +8,8 @@ namespace Reference.Commands;
 /// <summary>ZooKeeper's script <c>zkServer.sh</c>.</summary>
 internal static class ZkServerTool
 {
+    private const int StartMs = 1000, PollMs = 50;
+
     public static Task<int> RunAsync(string[] arguments)
     {
         var (folder, rest) = arguments is ["--config", var given, ..]
@@ -17,8 +19,71 @@ internal static class ZkServerTool
         {
             ["status", .. var more] => StatusAsync(FileOf(folder, more.FirstOrDefault())),
             ["start-foreground", .. var more] => StartTools.StartEnsembleAsync(FileOf(folder, more.FirstOrDefault())),
-            _ => throw new UserError("Usage: zkServer.sh [--config <conf-dir>] {start-foreground|status} [<file>]"),
+            ["start", .. var more] => Task.FromResult(Start(FileOf(folder, more.FirstOrDefault()))),
+            ["stop", .. var more] => StopAsync(FileOf(folder, more.FirstOrDefault())),
+            ["restart", .. var more] => RestartAsync(FileOf(folder, more.FirstOrDefault())),
+            _ => throw new UserError(
+                "Usage: zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|restart|status} [<file>]"),
         };
+    }
+
+    /// <summary>As in ZooKeeper's script, a server has started if it survives its first second.</summary>
+    private static int Start(string? path)
+    {
+        var pidFile = PidFileOf(path);
+        if (ServerIn(pidFile) is { } running)
+        {
+            Screen.Line($"Starting zookeeper ... already running as process {running.Pid}.");
+            return ExitCodes.Failure;
+        }
+        Directory.CreateDirectory(Path.GetDirectoryName(pidFile)!);
+        File.WriteAllText(pidFile, "");     // fails before there is a server that nobody could stop
+        using var server = Daemon.Start("ZOO_LOG_DIR", $"zookeeper-{Posix.UserName}-server-{Dns.GetHostName()}.out",
+            path, path is null ? ["container", "ensemble"] : ["zookeeper-server-start", Path.GetFullPath(path)]);
+        File.WriteAllText(pidFile, $"{server.Id}");
+        var hasFailed = server.WaitForExit(StartMs);
+        Screen.Line($"Starting zookeeper ... {(hasFailed ? "FAILED TO START" : "STARTED")}");
+        return hasFailed ? ExitCodes.Failure : ExitCodes.Success;
+    }
+
+    private static async Task<int> StopAsync(string? path)
+    {
+        var pidFile = PidFileOf(path);
+        if (!File.Exists(pidFile))
+        {
+            Screen.Line(Printable.Of($"Stopping zookeeper ... no zookeeper to stop (could not find file {pidFile})"));
+            return ExitCodes.Success;
+        }
+        if (ServerIn(pidFile) is { } server) Posix.Terminate(server.Pid);
+        else Screen.Warn($"{pidFile} names no running server of this program and user");
+        while (ServerIn(pidFile) is not null) await Task.Delay(PollMs);
+        File.Delete(pidFile);
+        Screen.Line("Stopping zookeeper ... STOPPED");
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> RestartAsync(string? path)
+    {
+        await StopAsync(path);
+        return Start(path);
+    }
+
+    private static string PidFileOf(string? path) => Path.GetFullPath(
+        Environment.GetEnvironmentVariable("ZOOPIDFILE") is [_, ..] given
+            ? given
+            : Path.Combine(Read(path).Settings.DataDir, "zookeeper_server.pid"));
+
+    /// <summary>The id in an old file may belong to another program by now.</summary>
+    private static RunningServer? ServerIn(string pidFile) => RunningServer.All().FirstOrDefault(server =>
+        !server.IsKafka && File.Exists(pidFile) && File.ReadAllText(pidFile).Trim() == $"{server.Pid}");
+
+    private static (Properties File, EnsembleSettings Settings) Read(string? path)
+    {
+        var plan = path is null ? EnsembleImage.Plan(Container.OfProcess()) : null;
+        var file = plan?.OpenConfig() ?? Properties.ReadFile(path!);
+        Screen.Error(Printable.Of($"Using config: {path ?? "the container's"}"));
+        JavaSettings.AddToEnsemble(file, Environment.GetEnvironmentVariable);
+        return (file, EnsembleSettings.From(file, plan?.Id));
     }
 
     /// <summary>Returns the file that the user names, or null if the image's rules decide. The usual images write a
@@ -36,11 +101,8 @@ internal static class ZkServerTool
     /// <summary>Asks with <c>srvr</c>, which every server answers, whatever its list of four-letter words.</summary>
     private static async Task<int> StatusAsync(string? path)
     {
-        var plan = path is null ? EnsembleImage.Plan(Container.OfProcess()) : null;
-        var file = plan?.OpenConfig() ?? Properties.ReadFile(path!);
-        Screen.Error(Printable.Of($"Using config: {path ?? "the container's"}"));
-        JavaSettings.AddToEnsemble(file, Environment.GetEnvironmentVariable);
-        var own = EnsembleSettings.From(file, plan?.Id).ClientAddress;
+        var (file, settings) = Read(path);
+        var own = settings.ClientAddress;
         var isSecure = file.Find("secureClientPort") == $"{own.Port}";
         var isAny = own.Address.Equals(IPAddress.Any) || own.Address.Equals(IPAddress.IPv6Any);
         var host = isAny || own.Address.Equals(IPAddress.Loopback) ? "localhost" : $"{own.Address}";

@@ -1,0 +1,58 @@
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Nodes;
+using Reference.Integration.Operating;
+
+namespace Reference.Integration.Scripted;
+
+[Trait("Tier", "Full")]
+public sealed class DaemonTests : IAsyncLifetime
+{
+    private readonly NodeFiles _nodes = new();
+
+    [InstalledFact(Installed.Linux)]
+    public async Task Kafka_server_stop_ends_the_daemon_with_the_given_node_id_and_no_other()
+    {
+        _nodes.Write(1, "controller", _nodes.Voters(1));
+        await _nodes.FormatAsync(1);
+
+        var output = await RunAsync("""
+            mkdir config; mv 1.properties config
+            "$0" kafka-server-start.sh -daemon config/1.properties
+            until grep -q 'has a quorum' logs/kafkaServer.out; do sleep 0.1; done
+            cd /
+            "$0" zookeeper-server-stop.sh || "$0" kafka-server-stop.sh --node-id=2 ||
+              "$0" kafka-server-stop.sh --process-role=broker || echo running
+            "$0" kafka-server-stop.sh --node-id=1
+            while SIGNAL=0 "$0" kafka-server-stop.sh >/dev/null; do :; done
+            """);
+
+        Assert.Matches("^No zookeeper server to stop\n(No kafka server to stop\n){2}running$", output);
+    }
+
+    [InstalledFact(Installed.Linux)]
+    public async Task ZkServer_starts_and_stops_the_server_of_its_pid_file()
+    {
+        File.WriteAllText(_nodes.Folder.At("zoo.cfg"),
+            $"dataDir=data\nclientPort={_nodes.PortOf(1)}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false");
+
+        var output = await RunAsync("""
+            export ZOOCFGDIR=.
+            "$0" zkServer.sh start
+            until "$0" zkServer.sh status >/dev/null; do :; done
+            "$0" zkServer.sh start || "$0" zkServer.sh stop
+            ! "$0" zookeeper-server-stop.sh
+            """);
+
+        Assert.Matches("STARTED\n.*already running.*\n.*STOPPED\nNo zookeeper server to stop", output);
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _nodes.DisposeAsync();
+
+    /// <summary>In its own PID namespace, a script can't stop other servers, or leave its own behind.</summary>
+    private async Task<string> RunAsync(string script) => Operator.AssertSuccess(await Installed.Run("unshare", "",
+        "--map-root-user", "--pid", "--mount-proc", "--kill-child", $"--wd={_nodes.Folder.Path}",
+        "sh", "-ec", script, ClusterProcess.DefaultProgram));
+}
