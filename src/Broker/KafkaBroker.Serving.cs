@@ -21,13 +21,16 @@ public sealed partial class KafkaBroker
     /// <summary>Null until the broker has started.</summary>
     internal TopicCreation? Topics { get; private set; }
 
+    /// <summary>Checks the rights for a request, and handles it. Null until the broker has started.</summary>
+    internal IRequestHandler? Guarded { get; private set; }
+
     /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
     private ImmutableArray<Endpoint> Listen(ImmutableDictionary<string, LoginDesk> logins)
     {
         var dispatch = new RequestDispatch(StartHandlers());
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
-        var guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
+        var guarded = Guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
         // These quotas stand before the check of rights, so that refused requests count too.
         var handler = new TopicIdGate(Intercept(new QuotaGate(guarded, _quotas!, clock)), _cluster!)
         {

@@ -60,6 +60,7 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
     {
         var first = await Task.WhenAny(Broker?.StartAsync() ?? Controller!.Joined, Failed).ConfigureAwait(false);
         await first.ConfigureAwait(false);
+        Controller?.Requests.PassTo(Broker?.Guarded);
         await _starting.CancelAsync().ConfigureAwait(false);
         if (Broker is not null) _parts.Run(Broker.Failed);
     }
@@ -74,6 +75,7 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
     public async ValueTask DisposeAsync()
     {
         _starting.Cancel();
+        Controller?.Requests.PassTo(null);
         if (Broker is not null) await Broker.DisposeAsync().ConfigureAwait(false);
         if (Controller is not null) await Controller.DisposeAsync().ConfigureAwait(false);
     }

@@ -244,6 +244,7 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
                 UnreachedLeaders = inner?.Contacts.UnreachedLeaders ?? [],
                 SupportedFeatures = ApiVersionsAnswer.SupportedFeatures(),
             }
+            : cluster.Settings.Node is not null ? ApiVersionsAnswer.OfNode(request, caller.Version, cluster.Features)
             : ApiVersionsAnswer.To(request, caller.Version, cluster.Features));
 
     private async ValueTask<Message?> CreateTopicsAsync(CreateTopicsRequest request, Caller caller) =>

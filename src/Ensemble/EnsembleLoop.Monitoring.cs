@@ -31,6 +31,10 @@ public sealed partial class EnsembleLoop : IMonitored
     /// <inheritdoc/>
     public string? WhyNotHealthy => Broadcast.Stall;
 
+    /// <summary>The id of the established leader, or null while this server knows none.</summary>
+    internal int? LeaderId => Volatile.Read(ref _published) is
+    { Service.Role: not (Service.Role.Inactive or Service.Role.ReadOnly), Broadcast.Leader: { } id } ? id.Value : null;
+
     /// <summary>Null unless this server is an established leader.</summary>
     internal QuorumProgress? Leadership => Volatile.Read(ref _published) is
     { Broadcast: { Leading: { } leading } s, Service.Leadership: not null }

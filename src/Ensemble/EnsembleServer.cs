@@ -82,6 +82,9 @@ public sealed class EnsembleServer : IDisposable
     /// <summary>The server's current status.</summary>
     public ServerStatus Status => _loop.Status;
 
+    /// <inheritdoc cref="EnsembleLoop.LeaderId"/>
+    internal int? LeaderId => _loop.LeaderId;
+
     /// <inheritdoc cref="EnsembleLoop.Leadership"/>
     internal QuorumProgress? Leadership => _loop.Leadership;
 

@@ -41,6 +41,18 @@ public static class ApiVersionsAnswer
         };
     }
 
+    /// <summary>Returns the response of a node with <c>process.roles</c>.</summary>
+    [Rule("CTRL-FEATURE-6")]
+    internal static ApiVersionsResponse OfNode(ApiVersionsRequest request, short version, FinalizedFeatures features)
+    {
+        var (name, level) = (MetadataVersion.Name, MetadataVersion.Level);
+        var answer = To(request, version, features.With(name, level));
+        if (answer.Error == ErrorCode.None)
+            answer.SupportedFeatures =
+                [.. answer.SupportedFeatures, new() { Name = name, MinVersion = level, MaxVersion = level }];
+        return answer;
+    }
+
     internal static SupportedFeature[] SupportedFeatures() =>
     [
         .. Feature.All.Where(feature => feature.MaxLevel > 0)

@@ -6,8 +6,6 @@ using Reference.Broker.Storage;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
-using Reference.Wire.Messages;
-using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Nodes;
 
@@ -18,7 +16,6 @@ internal sealed class ControllerNode : IAsyncDisposable
     private const int SilentTicks = 4, SyncTicks = 40;
     private const string JoinedMark = "joined";
 
-    private readonly BrokerSettings _settings;
     private readonly ControllerAccess _access;
     private readonly ControllerPort _port;
     private readonly ControllerDialer _controllers;
@@ -33,7 +30,7 @@ internal sealed class ControllerNode : IAsyncDisposable
         ILoggerFactory logs, EnsembleTestHooks? hooks = null)
     {
         var log = logs.CreateLogger("quorum");
-        (_settings, HasJoinedBefore) = (settings, disk.Exists(JoinedMark));
+        HasJoinedBefore = disk.Exists(JoinedMark);
         _access = new(settings, disk, isNew: !HasJoinedBefore, clock, log);
         _controllers = new(settings, ControllerPort.AsBroker, cluster, network, clock, log);
         _port = new(settings, cluster, _access, network, clock, logs);
@@ -51,7 +48,7 @@ internal sealed class ControllerNode : IAsyncDisposable
             clock, log, _controllers.Known.Unlisted);
         _session = start.NewSession();
         _parts.Run(_serving = Server.RunAsync());
-        _parts.Run(_port.RunAsync(Describe));
+        _parts.Run(_port.RunAsync(Requests = new(settings, cluster, Server)));
         _parts.Run(_session.Faulted);
         _parts.Run(Joined = JoinAsync());
 
@@ -70,6 +67,8 @@ internal sealed class ControllerNode : IAsyncDisposable
     }
 
     public EnsembleServer Server { get; }
+
+    public ControllerRequests Requests { get; }
 
     /// <summary>Whether an earlier process on this folder has had a quorum.</summary>
     public bool HasJoinedBefore { get; }
@@ -113,32 +112,4 @@ internal sealed class ControllerNode : IAsyncDisposable
         Trace = settings.Node.IsBroker && settings.Trace is { } path ? $"{path}.controller" : settings.Trace,
         CheckInvariants = settings.CheckInvariants,
     };
-
-    /// <summary>Offsets are zxids.</summary>
-    private DescribeQuorumResponse Describe()
-    {
-        var quorum = new QuorumPartition { Error = ErrorCode.NotLeaderOrFollower };
-        if (Server.Leadership is { } led)
-            quorum = new()
-            {
-                LeaderId = _settings.BrokerId,
-                LeaderEpoch = int.CreateSaturating(led.Epoch),
-                HighWatermark = led.Committed,
-                CurrentVoters =
-                    [.. led.Voters.Select(v => new QuorumReplica { ReplicaId = v.Id, LogEndOffset = v.End })],
-            };
-        var node = _settings.Node!;
-        return new()
-        {
-            Topics = [new() { Name = DescribeQuorumRequest.MetadataTopic, Partitions = [quorum] }],
-            Nodes =
-            [
-                .. node.Voters.Select(voter => new QuorumNode
-                {
-                    NodeId = voter.Id,
-                    Listeners = [new() { Name = node.ListenerNames[0], Host = voter.Host, Port = (short)voter.Port }],
-                }),
-            ],
-        };
-    }
 }

@@ -5,7 +5,6 @@ using Reference.Broker.Logins;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
-using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Nodes;
@@ -36,7 +35,7 @@ internal sealed class ControllerPort : INetwork, IDisposable
     private readonly AdmittedConnections _servers = new(), _brokers = new();
     private readonly CancellationTokenSource _closing = new();
 
-    /// <summary>The connections that haven't completed the handshake, oldest first.</summary>
+    /// <summary>The connections of admin clients, and of nodes before their handshake ends, oldest first.</summary>
     private readonly List<IConnection> _strangers = [];
 
     /// <exception cref="UserError">A port or a store can't be used.</exception>
@@ -66,9 +65,8 @@ internal sealed class ControllerPort : INetwork, IDisposable
         _dialer.ConnectAsync(host, port, cancellation);
 
     /// <summary>Accepts connections until the port is disposed.</summary>
-    /// <param name="describe">Answers DescribeQuorum.</param>
     /// <exception cref="UserError">The keys for bearer tokens can't be read.</exception>
-    public async Task RunAsync(Func<DescribeQuorumResponse> describe)
+    public async Task RunAsync(ControllerRequests requests)
     {
         var logins = _settings.Logins.Listeners;
         var desks = await LoginDesk.OpenAllAsync(
@@ -80,7 +78,7 @@ internal sealed class ControllerPort : INetwork, IDisposable
         {
             var acceptor = new Acceptor(_listeners[listener], _clock, _log);
             while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
-                _ = AdmitAsync(accepted, listener, desks.GetValueOrDefault(listener), describe);
+                _ = AdmitAsync(accepted, listener, desks.GetValueOrDefault(listener), requests);
         }
     }
 
@@ -92,19 +90,18 @@ internal sealed class ControllerPort : INetwork, IDisposable
         _brokers.Dispose();
     }
 
-    private async Task AdmitAsync(
-        IConnection accepted, string listener, LoginDesk? desk, Func<DescribeQuorumResponse> describe)
+    private async Task AdmitAsync(IConnection accepted, string listener, LoginDesk? desk, ControllerRequests requests)
     {
         var (connection, remote) = (accepted, accepted.Remote);
+        var deadline = new Deadline(_clock, GreetingMs, accepted.Abort);
         try
         {
-            using var deadline = new Deadline(_clock, GreetingMs, accepted.Abort);
             using var closing = _closing.Token.Register(accepted.Abort);
             AddStranger(accepted);
             await Task.Yield();
             if (_tls.IsUsedBy(listener))
                 connection = await _tls.AcceptAsync(accepted, listener, _closing.Token).ConfigureAwait(false);
-            using var greeting = new NodeGreeting(connection, _settings, _cluster, _access, desk, Audit, describe);
+            using var greeting = new NodeGreeting(connection, _cluster, _access, desk, Audit, requests, KeepOpen);
             if (await greeting.RunAsync().ConfigureAwait(false) is var (purpose, who)
                 && (purpose == AsServer ? _servers : _brokers).TryAdd(connection, () => _access.Refusal(who) is null))
                 return;
@@ -120,9 +117,17 @@ internal sealed class ControllerPort : INetwork, IDisposable
         }
         finally
         {
+            deadline.Dispose();
             lock (_strangers) _strangers.Remove(accepted);
         }
         connection.Dispose();
+
+        void KeepOpen()
+        {
+            deadline.Dispose();
+            if (_settings.ConnectionsMaxIdleMs > 0)
+                deadline = new(_clock, _settings.ConnectionsMaxIdleMs, accepted.Abort);
+        }
     }
 
     /// <summary>Closes the oldest connection if too many handshakes are pending. Rejecting the newest instead would let

@@ -1,7 +1,6 @@
 using System.Text;
 using Reference.Broker.Connections;
 using Reference.Broker.Logins;
-using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -10,15 +9,11 @@ namespace Reference.Broker.Nodes;
 
 /// <summary>Serves a connection to a <see cref="ControllerPort"/> while it speaks Kafka's protocol.</summary>
 /// <param name="desk">The listener's SASL authenticator, or null if it has no SASL.</param>
-internal sealed class NodeGreeting(IConnection connection, BrokerSettings settings, string cluster,
-    ControllerAccess access, LoginDesk? desk, AuditLog audit, Func<DescribeQuorumResponse> describe)
-    : ILoginAnswers, IDisposable
+/// <param name="keepOpen">Called for each request of an admitted admin client.</param>
+internal sealed class NodeGreeting(IConnection connection, string cluster, ControllerAccess access, LoginDesk? desk,
+    AuditLog audit, ControllerRequests requests, Action keepOpen) : ILoginAnswers, IDisposable
 {
     private const int MaxFrameBytes = 64 * 1024;
-    private const sbyte OfControllers = 2;
-
-    private static readonly Api[] Served =
-        [Apis.ApiVersions, Apis.SaslHandshake, Apis.SaslAuthenticate, Apis.DescribeQuorum, Apis.DescribeCluster];
 
     private readonly WireWriter _answers = new();
 
@@ -34,7 +29,7 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
             using (frame)
             {
                 if (login is null || await login.PassesAsync(frame.Bytes).ConfigureAwait(false))
-                    end = Answer(frame.Bytes, Principal());
+                    end = await AnswerAsync(frame.Bytes, Principal()).ConfigureAwait(false);
             }
             await connection.SendAsync(_answers).ConfigureAwait(false);
             _answers.Clear();
@@ -50,39 +45,34 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
 
     public void TellVersions(RequestHeader header, ApiVersionsRequest? request) => Send(request is null
         ? new(Apis.ApiVersions, header, ApiVersionsAnswer.Unsupported())
-        : new(Apis.ApiVersions, header, new ApiVersionsResponse
-        {
-            Apis = [.. Served.Select(a => new ApiVersion { Key = (short)a.Key, First = a.First, Last = a.Last })],
-        }));
+        : new(Apis.ApiVersions, header, requests.ListVersions(request, header.Version, isAdmitted: false)));
 
     public void Dispose() => _answers.Dispose();
 
-    private (bool IsOver, string? Purpose) Answer(ReadOnlyMemory<byte> frame, string principal)
+    private async Task<(bool IsOver, string? Purpose)> AnswerAsync(ReadOnlyMemory<byte> frame, string principal)
     {
         var reader = new WireReader(frame);
         var header = RequestHeader.Read(ref reader);
         if (header.ClientId?.StartsWith("raft-client-", StringComparison.Ordinal) == true)
             throw new MalformedRequestException("it is a node of Kafka's KRaft, which can't join this quorum");
         if (header.Key == ControllerPort.Introduction) return (true, Admit(header.ClientId ?? "", principal));
-        if (header.Key == ApiKey.ApiVersions)
-            TellVersions(header, Apis.ApiVersions.Serves(header.Version) ? new() : null);
-        else if (header.Key == ApiKey.DescribeQuorum && Apis.DescribeQuorum.Serves(header.Version))
-            Send(new(Apis.DescribeQuorum, header, access.Refusal(principal) is null
-                ? describe()
-                : new() { Error = ErrorCode.ClusterAuthorizationFailed }));
-        else if (header.Key == ApiKey.DescribeCluster && Apis.DescribeCluster.Serves(header.Version))
-            Send(new(Apis.DescribeCluster, header, new DescribeClusterResponse
-            {
-                EndpointType = OfControllers,
-                ClusterId = cluster,
-                Brokers =
-                [
-                    .. settings.Node!.Voters.Select(v =>
-                        new DescribedBroker { NodeId = v.Id, Host = v.Host, Port = v.Port }),
-                ],
-            }));
-        else
-            throw new MalformedRequestException($"controllers don't serve {header.Key}: send it to a broker");
+        if (header.Key == ApiKey.ApiVersions && !Apis.ApiVersions.Serves(header.Version))
+        {
+            TellVersions(header, null);
+            return (false, null);
+        }
+        var isAdmitted = access.Refusal(principal) is null;
+        var served = requests.Served(isAdmitted && !access.Own.IsUndecided);
+        var api = Array.Find(served, one => one.Key == header.Key && one.Serves(header.Version))
+            ?? throw new MalformedRequestException($"controllers don't serve {header.Key}: send it to a broker");
+        if (isAdmitted && api.Key != ApiKey.ApiVersions) keepOpen();
+        if (api.FlexibleRequestHeader(header.Version)) RequestHeader.SkipTags(ref reader);
+        using var request = api.ReadRequest(ref reader, header.Version);
+        // None of these requests uses the connection's number and memory.
+        var caller = new Caller(Connection: -1, header.Version, header.CorrelationId, header.ClientId,
+            $"/{connection.Remote.Address}", Memory: null!, Closed: default);
+        var answering = requests.AnswerAsync(api, request, caller with { Principal = principal }, isAdmitted);
+        Send(new(api, header, await answering.ConfigureAwait(false)));
         return (false, null);
     }
 

@@ -9,6 +9,10 @@ public sealed partial class AdminClient
     /// applies an update before it responds, so always asking the same one gives read-your-writes.</summary>
     internal async Task<int> FindFeatureBrokerAsync()
     {
+        // The list of controllers also has those that are down.
+        if (cluster.AsksControllers)
+            return (await Retry(() => cluster.RefreshAsync([]), m => m.ControllerId < 0).ConfigureAwait(false))
+                .ControllerId;
         int[] brokers = [.. (await MetadataAsync([]).ConfigureAwait(false)).Brokers.Select(b => b.NodeId).Order()];
         foreach (var broker in brokers)
             if ((await DescribeFeaturesAsync(broker).ConfigureAwait(false)).SupportedFeatures.Length > 0) return broker;

@@ -112,6 +112,13 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
             return (await cluster.WithTimeout(asked, timeoutMs).ConfigureAwait(false)).Results[0];
         }, _ => false);
 
+    internal async Task<IEnumerable<string>> ListConfigResourcesAsync(sbyte type)
+    {
+        var response = await AskAnyBroker(Apis.ListConfigResources, new() { Types = [type] }).ConfigureAwait(false);
+        ThrowIfError(response.Error, "the resources with settings", null);
+        return response.Resources.Select(resource => resource.Name);
+    }
+
     internal async Task<AlterConfigsResult> AlterAsync(ChangedResource resource, int? broker)
     {
         var request = new IncrementalAlterConfigsRequest { Resources = [resource] };

@@ -32,6 +32,9 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
 
     public IClock Clock => clock;
 
+    /// <summary>Whether the addresses are those of controllers, which then take the brokers' place.</summary>
+    internal bool AsksControllers { get; init; }
+
     /// <summary>The ids of all brokers in the latest metadata, each with the broker's address.</summary>
     public ImmutableDictionary<int, (string Host, int Port)> Brokers => Volatile.Read(ref _brokers);
 
@@ -75,8 +78,8 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
             try
             {
                 var connection = await ConnectionTo(address).ConfigureAwait(false);
-                var response = await WithTimeout(connection.Send(Apis.Metadata, request), MetadataTimeoutMs, connection)
-                    .ConfigureAwait(false);
+                var sent = AsksControllers ? ListControllersAsync(connection) : connection.Send(Apis.Metadata, request);
+                var response = await WithTimeout(sent, MetadataTimeoutMs, connection).ConfigureAwait(false);
                 StoreMetadata(response, all: topics is null);
                 return response;
             }
@@ -86,9 +89,9 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
                 last = e;
             }
         }
-        throw new IOException(
-            $"no broker responds at {string.Join(", ", bootstrap.Select(b => $"{b.Host}:{b.Port}"))}: {last?.Message}",
-            last);
+        var at = string.Join(", ", bootstrap.Select(b => $"{b.Host}:{b.Port}"));
+        var failure = AsksControllers ? $"no controller at {at} responds" : $"no broker responds at {at}";
+        throw new IOException($"{failure}: {last?.Message}", last);
     }
 
     /// <summary>Returns a connection to a broker. Opens a new connection if there is none or if the old one is
@@ -220,6 +223,19 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
             if (done.IsCompletedSuccessfully) done.Result.Dispose();
             else _ = done.Exception;
         }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    private static async Task<MetadataResponse> ListControllersAsync(KafkaConnection controller)
+    {
+        var cluster = await controller.Send(Apis.DescribeCluster, new() { EndpointType = 2 }).ConfigureAwait(false);
+        if (cluster.Error != ErrorCode.None) throw new KafkaException(cluster.Error, "the controllers");
+        return new()
+        {
+            ClusterId = cluster.ClusterId,
+            ControllerId = cluster.ControllerId,
+            Brokers = [.. cluster.Brokers.Select(b =>
+                new MetadataBroker { NodeId = b.NodeId, Host = b.Host, Port = b.Port })],
+        };
+    }
 
     private void StoreMetadata(MetadataResponse response, bool all)
     {

@@ -19,6 +19,14 @@ internal sealed record Feature(string Name, short MaxLevel)
     public static short? MaxLevelOf(string name) => All.FirstOrDefault(feature => feature.Name == name)?.MaxLevel;
 }
 
+/// <summary>The feature from which tools learn the release of a KRaft cluster. It stands for the format of Raft's log,
+/// which our nodes don't have, so they report one level and store none.</summary>
+internal static class MetadataVersion
+{
+    public const string Name = "metadata.version", Release = "4.3", LevelName = $"{Release}-IV0";
+    public const short Level = 30;
+}
+
 /// <summary>The levels that the whole cluster uses.</summary>
 /// <param name="Epoch">Rises with each change, and is −1 while the cluster has stored no levels.</param>
 /// <param name="Levels">The features that are on, by name.</param>
@@ -58,10 +66,12 @@ internal sealed record FeatureChange(string Name, short Level, UpgradeType Type)
 {
     /// <summary>Returns why the change is wrong whatever the other brokers support, or null if it isn't.</summary>
     [Rule("CTRL-FEATURE-3")]
-    public string? WhyInvalid(FinalizedFeatures current)
+    public string? WhyInvalid(FinalizedFeatures current, bool hasRoles)
     {
         var level = current.Levels.GetValueOrDefault(Name);
         if (Type is < UpgradeType.Upgrade or > UpgradeType.UnsafeDowngrade) return "The upgrade type is unknown.";
+        if (hasRoles && Name == MetadataVersion.Name)
+            return Level == MetadataVersion.Level ? null : $"The only level is {MetadataVersion.LevelName}.";
         if (Feature.MaxLevelOf(Name) is not { } max)
             return $"The features are {string.Join(" and ", Feature.All.Select(feature => feature.Name))}.";
         if (Level < 0 || Level > max) return $"This broker supports the levels 0 to {max}.";

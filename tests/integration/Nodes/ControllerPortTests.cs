@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker.Connections;
 using Reference.Broker.Nodes;
 using Reference.Broker.Settings;
+using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
 using Reference.Commands;
 using Reference.Hosting;
@@ -72,6 +73,46 @@ public sealed class ControllerPortTests : IAsyncLifetime
         await connection.SendAsync(answer);
 
         Assert.Contains("controller of Kafka's KRaft", (await Assert.ThrowsAsync<UserError>(() => probing)).Message);
+    }
+
+    [Fact, Trait("Rule", "CTRL-NODE-7")]
+    public async Task DescribeCluster_on_each_controller_names_the_one_that_answers_DescribeQuorum()
+    {
+        await using ControllerNode one = Open(1, [1, 2]), two = Open(2, [1, 2]);
+        await Task.WhenAll(one.Joined, two.Joined);
+        using KafkaConnection first = await ConnectAsync(1), second = await ConnectAsync(2);
+
+        await Operating.Operator.Until(async () => await LeaderAt(first) is var id && id == await LeaderAt(second)
+            && (await (id == 1 ? first : second).Send(Apis.DescribeQuorum, new())).Topics[0].Partitions[0]
+                is { Error: ErrorCode.None } quorum && quorum.LeaderId == id);
+        Assert.Equal(ErrorCode.MismatchedEndpointType, (await first.Send(Apis.DescribeCluster, new())).Error);
+        Assert.Throws<NoCommonVersionException>(() => first.VersionOf(Apis.DescribeConfigs));
+
+        static async Task<int> LeaderAt(KafkaConnection controller) =>
+            (await controller.Send(Apis.DescribeCluster, new() { EndpointType = 2 })).ControllerId;
+
+        Task<KafkaConnection> ConnectAsync(int id) => KafkaConnection.ConnectAsync(
+            TcpNetwork.Instance, "127.0.0.1", _nodes.PortOf(id, "CONTROLLER"), "test", default);
+    }
+
+    [Fact, Trait("Rule", "CTRL-NODE-7"), Trait("Tier", "Full")]
+    public async Task Only_an_admitted_principal_changes_ACLs_through_the_controller_listener()
+    {
+        _nodes.Write(1, "broker,controller",
+            [_nodes.Voters(1), .. Login("node", "a"), Authorizer, "super.users=User:admin;User:node;User:ANONYMOUS"]);
+        await _nodes.RunAsync(1);
+
+        Assert.Contains("User:ann", await NodeFiles.Run(AddAs("admin", "b")));
+        Assert.Contains("doesn't serve", (await NodeFiles.TryRun(AddAs("ann", "c"))).StandardError);
+
+        string AddAs(string user, string password)
+        {
+            File.WriteAllText(_nodes.Folder.At(user), "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+                + "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
+                + $"username={user} password={password};");
+            return $"kafka-acls --bootstrap-controller 127.0.0.1:{Port} --command-config {_nodes.Folder.At(user)} "
+                + "--add --allow-principal User:ann --operation Read --topic t";
+        }
     }
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -188,6 +188,25 @@ public sealed class NodeTests : IAsyncLifetime
             await Run($"kafka-cluster.sh cluster-id -C {_nodes.AddressOf(1, "CONTROLLER")}"));
     }
 
+    [Theory, InlineData("server", "PLAINTEXT"), InlineData("controller", "CONTROLLER")]
+    [Trait("Rule", "CTRL-NODE-7"), Trait("Rule", "CTRL-FEATURE-6")]
+    public async Task Kafka_features_and_kafka_configs_work_on_both_listeners_of_a_node(string option, string listener)
+    {
+        _nodes.Write(1, Both, _nodes.Voters(1));
+        await _nodes.RunAsync(1);
+        var at = $"--bootstrap-{option} {_nodes.AddressOf(1, listener)}";
+
+        await Run($"kafka-features {at} upgrade");
+        Assert.Matches("metadata.version .* FinalizedVersionLevel: 4.3-IV0 +Epoch: 0\n.* FinalizedVersionLevel: 2",
+            await Run($"kafka-features {at} describe"));
+        await TryRun($"kafka-features {at} downgrade --feature metadata.version=29").Fails(1, "The only level is");
+        Assert.Equal("Completed updating config for group g.\n", await Run($"kafka-configs {at} --alter --group g "
+            + "--add-config consumer.session.timeout.ms=50000 --delete-config consumer.heartbeat.interval.ms"));
+        Assert.StartsWith("Dynamic configs for group g are:\n  consumer.session.timeout.ms=50000",
+            await Run($"kafka-configs {at} --describe --entity-type groups"));
+        Assert.Matches($"1 +127.0.0.1 +{_nodes.PortOf(1, listener)} ", await Run($"kafka-cluster list-endpoints {at}"));
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await _nodes.DisposeAsync();

@@ -52,10 +52,11 @@ internal sealed class FeatureRequests(BrokerCluster cluster, FeatureWatch watch,
         {
             var current = await watch.ReadAsync(client).ConfigureAwait(false);
             foreach (var change in changes)
-                if (change.WhyInvalid(current) is { } invalid)
+                if (change.WhyInvalid(current, hasRoles: cluster.Settings.Node is not null) is { } invalid)
                     return $"Invalid update version {change.Level} for feature {Shortened(change.Name)}. {invalid}";
 
-            var next = changes.Aggregate(current, (levels, change) => levels.With(change.Name, change.Level));
+            var next = changes.Where(change => change.Name != MetadataVersion.Name)
+                .Aggregate(current, (levels, change) => levels.With(change.Name, change.Level));
             if (next.Levels.SequenceEqual(current.Levels)) return null;
             var isUpgrade = next.Beyond(name => current.Levels.GetValueOrDefault(name)) is not null;
             if (isUpgrade && await WhyTooEarlyAsync(client, next).ConfigureAwait(false) is { } early) return early;

@@ -31,7 +31,7 @@ public static class MetadataAnswer
                 Error = request.EndpointType == ControllerEndpoints
                     ? ErrorCode.MismatchedEndpointType
                     : ErrorCode.UnsupportedEndpointType,
-                ErrorMessage = "This is a broker of a cluster with ZooKeeper, so it can describe only brokers.",
+                ErrorMessage = "This is a broker's listener, so it can describe only brokers.",
             };
         var metadata = Of(view, clusterId);
         return new()

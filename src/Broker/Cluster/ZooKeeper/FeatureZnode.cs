@@ -28,6 +28,22 @@ internal static class FeatureZnode
         }
     }
 
+    /// <summary>Reads a controller's own copy, which needs no quorum. Brokers report a znode of another format, so they
+    /// must still be able to connect.</summary>
+    public static FinalizedFeatures In(Tree tree)
+    {
+        try
+        {
+            return tree.Find(Path) is { } node
+                ? Parse(node.Data.Memory) with { Epoch = node.Stat.Version }
+                : FinalizedFeatures.None;
+        }
+        catch (InvalidDataException)
+        {
+            return FinalizedFeatures.None;
+        }
+    }
+
     /// <summary>Writes the feature levels. Returns false if the stored epoch has changed since they were
     /// read.</summary>
     public static async Task<bool> TryWriteAsync(ZooKeeperClient client, FinalizedFeatures features)

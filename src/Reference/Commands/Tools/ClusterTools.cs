@@ -46,20 +46,35 @@ internal static class ClusterTools
         {
             Bootstrap = { Aliases = { "-b" }, Recursive = true },
             CommandConfig = { Aliases = { "-c", "--config" }, Recursive = true },
+            Controllers = { Aliases = { "-C" } },
         };
-        var controllers = new ControllerOptions(options) { Bootstrap = { Aliases = { "-C" } } };
-        var command = ClientCommands.Make("kafka-cluster", "Show the id of a cluster.",
-            [.. options.Options, controllers.Bootstrap],
-            _ => throw new UserError("name the action, which is cluster-id"));
+        var command = ClientCommands.Make("kafka-cluster", "Show the id or the nodes of a cluster.",
+            [.. options.Options, options.Controllers],
+            _ => throw new UserError("name the action, which is cluster-id or list-endpoints"));
         var id = new Command("cluster-id", "Show the id of the cluster.");
-        id.SetAction((parsed, _) => parsed.Has(controllers.Bootstrap)
-            ? controllers.RunAsync(parsed, (_, cluster) => Task.FromResult<string[]?>(Lines(cluster.ClusterId)))
-            : options.RunAsync(parsed,
-                async (_, admin) => ControllerOptions.Print(Lines((await admin.MetadataAsync([])).ClusterId))));
+        id.SetAction((parsed, _) => options.RunAsync(parsed,
+            async (_, admin) => Print([$"Cluster ID: {(await admin.MetadataAsync([])).ClusterId}"])));
+        var list = new Command("list-endpoints", "Show the running brokers, or the controllers.");
+        list.SetAction((parsed, _) => options.RunAsync(parsed,
+            async (cluster, admin) => Print(Endpoints(await admin.MetadataAsync([]), cluster.AsksControllers))));
         command.Add(id);
+        command.Add(list);
         return command;
+    }
 
-        static string[] Lines(string? clusterId) => [$"Cluster ID: {clusterId}"];
+    /// <summary>Prints an answer, and returns the exit code.</summary>
+    public static int Print(IEnumerable<string> lines)
+    {
+        foreach (var line in lines) Console.Out.WriteLine(Printable.Of(line));
+        return ExitCodes.Success;
+    }
+
+    private static IEnumerable<string> Endpoints(MetadataResponse cluster, bool ofControllers)
+    {
+        string[] state = ofControllers ? [] : ["STATE"], kind = ofControllers ? ["controller"] : ["unfenced", "broker"];
+        var rows = cluster.Brokers.OrderBy(node => node.NodeId)
+            .Select(string[] (node) => [$"{node.NodeId}", node.Host, $"{node.Port}", node.Rack ?? "null", .. kind]);
+        return Screen.Aligned(["ID", "HOST", "PORT", "RACK", .. state, "ENDPOINT_TYPE"], [.. rows]);
     }
 
     private static async Task<string> VersionsAsync(ClusterClient cluster, MetadataBroker broker)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -12,7 +11,6 @@ internal static class QuorumTool
     public static Command Make()
     {
         var options = new AdminOptions { Bootstrap = { Recursive = true }, CommandConfig = { Recursive = true } };
-        var controllers = new ControllerOptions(options);
         var status = new Option<bool>("--status") { Description = "Show the leader, the voters and their lag." };
         var replication = new Option<bool>("--replication") { Description = "Show a line for each server." };
         var readable = new Option<bool>("--human-readable") { Description = "With --replication: times as ages." };
@@ -21,31 +19,18 @@ internal static class QuorumTool
         {
             parsed.OneOf(status, replication);
             parsed.OnlyWith([replication], readable);
-            if (parsed.Has(controllers.Bootstrap)) return controllers.RunAsync(parsed, AskAsync);
             return options.RunAsync(parsed, async (_, admin) =>
             {
                 var (quorum, nodes) = await admin.DescribeQuorumAsync();
-                return ControllerOptions.Print(Lines((await admin.MetadataAsync([])).ClusterId, quorum, nodes));
-            });
-
-            async Task<string[]?> AskAsync(KafkaConnection controller, DescribeClusterResponse cluster)
-            {
-                var answer = await controller.Send(Apis.DescribeQuorum, new());
-                if (answer.Error != ErrorCode.None) throw new KafkaException(answer.Error, "the quorum");
-                return answer.Topics is [{ Partitions: [{ Error: ErrorCode.None } quorum] }]
-                    ? Lines(cluster.ClusterId, quorum, answer.Nodes)
-                    : null;
-            }
-
-            string[] Lines(string? clusterId, QuorumPartition quorum, QuorumNode[] nodes)
-            {
                 long? nowMs = parsed.Has(readable) ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() : null;
-                return parsed.Has(status) ? Status(clusterId, quorum, nodes) : Replication(quorum, nowMs).ToArray();
-            }
+                return ClusterTools.Print(parsed.Has(status)
+                    ? Status((await admin.MetadataAsync([])).ClusterId, quorum, nodes)
+                    : Replication(quorum, nowMs));
+            });
         });
         var command = ClientCommands.Make("kafka-metadata-quorum",
             "Show the servers that keep the metadata. The command members changes them.",
-            [.. options.Options, controllers.Bootstrap],
+            [.. options.Options, options.Controllers],
             _ => throw new UserError("name the action, which is describe"));
         command.Add(describe);
         return command;

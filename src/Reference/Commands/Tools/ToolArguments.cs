@@ -68,8 +68,7 @@ internal sealed class ToolArguments(Command command, IReadOnlyDictionary<string,
     {
         if (_options.Find(option => NamesOf(option).Contains(name)) is { } exact) return exact;
         if (name == "bootstrap-controller")
-            throw new UserError("--bootstrap-controller is refused, because our controllers only describe their "
-                + "quorum: give a broker in --bootstrap-server");
+            throw new UserError("--bootstrap-controller is refused here: give a broker in --bootstrap-server");
         var longer = _options.FindAll(o => NamesOf(o).Any(IsMeant));
         if (longer.Exists(option => !option.Hidden)) longer.RemoveAll(option => option.Hidden);
         if (longer is [var only]) return only;

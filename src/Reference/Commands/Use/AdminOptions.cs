@@ -14,6 +14,14 @@ internal sealed class AdminOptions
 
     public Option<string?> CommandConfig { get; } = ClientCommands.CommandConfigOption();
 
+    /// <summary>Only some commands have this option, so it isn't among <see cref="Options"/>.</summary>
+    public Option<string> Controllers { get; } = new("--bootstrap-controller")
+    {
+        Description = "Instead of brokers: nodes with the role controller.",
+        HelpName = "addresses",
+        Recursive = true,
+    };
+
     public Option[] Options => [Bootstrap, CommandConfig];
 
     /// <summary>Returns the cluster for a command that has timeouts of its own.</summary>
@@ -33,7 +41,10 @@ internal sealed class AdminOptions
         int usualTimeoutMs = 30_000)
     {
         var properties = ClientProperties.From(parsed, CommandConfig);
-        var target = properties.Target(parsed, Bootstrap);
+        parsed.NotWith(Controllers, "both name the cluster", Bootstrap);
+        var target = parsed.Has(Controllers)
+            ? properties.Target(parsed, Controllers) with { AsksControllers = true }
+            : properties.Target(parsed, Bootstrap);
         var timeoutMs = ClientCommands.AdminTimeout(properties);
         properties.ReportUnread(UnusedClientSettings.Why);
         return ClientCommands.WithCluster(target, async cluster =>

@@ -105,12 +105,14 @@ public static class ClientCommands
         {
             return Fail(e, FinalErrors.RefusalIn(e) switch
             {
-                null => $"{e.Message}. Check that the cluster is running, and that --bootstrap-server "
-                    + $"{target.Bootstrap} is right",
+                null => $"{e.Message}. Check that the cluster is running, and that --bootstrap-"
+                    + $"{(target.AsksControllers ? "controller" : "server")} {target.Bootstrap} is right",
                 LoginRefusedException login =>
                     $"{login.Message.TrimEnd('.')}. Check security.protocol, sasl.mechanism and sasl.jaas.config",
                 TlsException tls => $"{tls.Message.TrimEnd('.')}. Check security.protocol, ssl.truststore.location "
                     + "and ssl.keystore.location",
+                NoCommonVersionException lack when target.AsksControllers =>
+                    $"{lack.Message}. Give a broker in --bootstrap-server",
                 var refusal => refusal.Message,
             });
         }

@@ -23,7 +23,11 @@ internal sealed record ClientTarget(string Bootstrap, IReadOnlyList<(string Host
     /// <summary>The tool under whose name the command runs, or null.</summary>
     public KafkaTool? Tool { get; init; }
 
-    public ClusterClient Connect() => new(Network, new SystemClock(), Addresses, ClientId);
+    /// <summary>Whether the addresses are those of controllers.</summary>
+    public bool AsksControllers { get; init; }
+
+    public ClusterClient Connect() =>
+        new(Network, new SystemClock(), Addresses, ClientId) { AsksControllers = AsksControllers };
 
     /// <summary>Waits until a broker responds. The usual wait is long enough for a cluster that is starting, and short
     /// enough for a user who has mistyped the address. A refusal ends it at once.</summary>
@@ -41,7 +45,7 @@ internal sealed record ClientTarget(string Bootstrap, IReadOnlyList<(string Host
             catch (IOException e) when (!e.IsFinal())
             {
                 // Each probe leaves a line in a broker's log, so they get rarer.
-                if (int.IsPow2(attempt) && await ListenerProbe.NeedOfAsync(this) is { } need)
+                if (!AsksControllers && int.IsPow2(attempt) && await ListenerProbe.NeedOfAsync(this) is { } need)
                     throw new CommandFailure(Printable.Of($"{need} in the file of --command-config"));
                 if (FinalErrors.RefusalIn(e) is TlsException) handshakes++;
                 if (handshakes == HandshakeAttempts || (attempt > 1 && cluster.Clock.NowMs >= deadline)) throw;

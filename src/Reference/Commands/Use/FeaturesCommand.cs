@@ -15,6 +15,9 @@ internal sealed class FeaturesCommand
     private readonly Option<int?> _node = GivenOptions.Number("--node-id", "id", 0, "Ask this broker.");
     private readonly Option<string[]> _higher =
         Features("name=level", "A feature and its level (default: all, at their highest).", isRequired: false);
+    private readonly Option<string> _release =
+        new Option<string>("--release-version") { Description = "Instead of --feature: the levels of this release." }
+            .AcceptOnlyFromAmong(MetadataVersion.Release, MetadataVersion.LevelName);
     private readonly Option<string[]> _lower = Features("name=level", "A feature and its level.", isRequired: true);
     private readonly Option<string[]> _names = Features("name", "A feature.", isRequired: true);
     private readonly Option<bool> _unsafe =
@@ -29,13 +32,14 @@ internal sealed class FeaturesCommand
     private Command Build()
     {
         var command = ClientCommands.Make("features",
-            "Show and change the feature levels of a cluster. Example: features upgrade", _cluster.Options,
+            "Show and change the feature levels of a cluster. Example: features upgrade",
+            [.. _cluster.Options, _cluster.Controllers],
             _ => throw new UserError("name one of describe, upgrade, downgrade and disable"));
         foreach (var option in _cluster.Options) option.Recursive = true;
         Add("describe", "Show the supported and the finalized levels.", [_node],
-            parsed => _cluster.RunAsync(parsed, (_, admin) => DescribeAsync(admin, parsed.GetValue(_node))));
-        Add("upgrade", "Raise levels, once all brokers support them.", [_higher, _dryRun],
-            parsed => UpdateAsync(parsed, UpgradeType.Upgrade, parsed.GetValue(_higher)!.Select(LevelIn)));
+            parsed => _cluster.RunAsync(parsed, (_, admin) => DescribeAsync(admin, parsed)));
+        Add("upgrade", "Raise levels, once all brokers support them.", [_higher, _release, _dryRun],
+            parsed => UpdateAsync(parsed, UpgradeType.Upgrade, Higher(parsed)));
         Add("downgrade", "Lower levels.", [_lower, _unsafe, _dryRun],
             parsed => UpdateAsync(parsed, Downgrade(parsed), parsed.GetValue(_lower)!.Select(LevelIn)));
         Add("disable", "Lower levels to 0.", [_names, _unsafe, _dryRun],
@@ -51,6 +55,14 @@ internal sealed class FeaturesCommand
         }
     }
 
+    private IEnumerable<(string Name, short Level)> Higher(ParseResult parsed)
+    {
+        parsed.NotWith(_release, "both name levels", _higher);
+        return parsed.Has(_release)
+            ? Feature.All.Select(feature => (feature.Name, feature.MaxLevel))
+            : parsed.GetValue(_higher)!.Select(LevelIn);
+    }
+
     private UpgradeType Downgrade(ParseResult parsed) =>
         parsed.GetValue(_unsafe) ? UpgradeType.UnsafeDowngrade : UpgradeType.SafeDowngrade;
 
@@ -60,8 +72,10 @@ internal sealed class FeaturesCommand
             ? (name, level)
             : throw new UserError(Printable.Of($"--feature: '{text}' must look like transaction.version=2"));
 
-    private static async Task<int> DescribeAsync(AdminClient admin, int? node)
+    private async Task<int> DescribeAsync(AdminClient admin, ParseResult parsed)
     {
+        var node = parsed.GetValue(_node);
+        var (nameWidth, levelWidth) = KafkaTool.Of(parsed) is null ? (20, 0) : (40, 15);
         if (node is not null && (await admin.MetadataAsync([])).Brokers.All(broker => broker.NodeId != node))
             throw new CommandFailure($"broker {node} isn't running");
         var (_, answer) = await AskAsync(admin, node);
@@ -69,8 +83,13 @@ internal sealed class FeaturesCommand
         foreach (var feature in answer.SupportedFeatures.OrderBy(f => f.Name, StringComparer.Ordinal))
         {
             var level = Array.Find(answer.FinalizedFeatures, f => f.Name == feature.Name)?.MaxVersionLevel ?? 0;
-            Screen.Line($"Feature: {Printable.Of(feature.Name),-20}  SupportedMinVersion: {feature.MinVersion}  "
-                + $"SupportedMaxVersion: {feature.MaxVersion}  FinalizedVersionLevel: {level}  Epoch: {epoch}");
+            Screen.Line($"Feature: {Printable.Of(feature.Name).PadRight(nameWidth)}  "
+                + $"SupportedMinVersion: {Name(feature.MinVersion)}  SupportedMaxVersion: {Name(feature.MaxVersion)}  "
+                + $"FinalizedVersionLevel: {Name(level)}  Epoch: {epoch}");
+
+            string Name(short number) => ((feature.Name, number) is (MetadataVersion.Name, MetadataVersion.Level)
+                ? MetadataVersion.LevelName
+                : $"{number}").PadRight(levelWidth);
         }
         return ExitCodes.Success;
     }

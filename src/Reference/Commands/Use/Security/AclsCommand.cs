@@ -32,8 +32,8 @@ internal sealed class AclsCommand
             + "resource. "
             + "Example: acls --add --allow-principal User:alice --producer --topic orders",
         [
-            .. _cluster.Options, _list, _add, _remove, .. _acls.ForResources, .. _acls.ForEntries, _principals, _force,
-            _ensemble, _authorizer, _ensembleTls,
+            .. _cluster.Options, _cluster.Controllers, _list, _add, _remove, .. _acls.ForResources, .. _acls.ForEntries,
+            _principals, _force, _ensemble, _authorizer, _ensembleTls,
         ], RunAsync);
 
     private Task<int> RunAsync(ParseResult parsed)
@@ -60,7 +60,7 @@ internal sealed class AclsCommand
         if (KafkaTool.EnsembleOf(parsed) is null)
             throw new UserError("this command changes ACLs only through the brokers. Name an administrator in their "
                 + "super.users, and give --bootstrap-server and --command-config");
-        parsed.NotWith(_ensemble, "both name the cluster", _cluster.Bootstrap);
+        parsed.NotWith(_ensemble, "both name the cluster", _cluster.Bootstrap, _cluster.Controllers);
         if (parsed.GetValue(_authorizer) is { } type && !type.EndsWith("AclAuthorizer", StringComparison.Ordinal))
             throw new UserError(Printable.Of($"--authorizer {type}: this program has only Kafka's AclAuthorizer"));
         foreach (var (key, _) in parsed.GetValue(_ensemble)!.Select(p => ClientProperties.Split(_ensemble.Name, p)))

@@ -59,7 +59,7 @@ internal sealed class ConfigOptions(EntityOptions entity)
         parsed.OneOf(Describe, Alter);
         parsed.OnlyWith([Alter], Add, AddFile, Delete);
         parsed.OnlyWith([Ensemble], EnsembleConfig);
-        parsed.NotWith(Ensemble, "it talks to no broker", Cluster.Options);
+        parsed.NotWith(Ensemble, "it talks to no broker", [.. Cluster.Options, Cluster.Controllers]);
         return entity.Read(parsed);
     }
 }

@@ -17,24 +17,23 @@ internal sealed class ConfigsCommand
     private static readonly string[] Sources =
     [
         "UNKNOWN", "DYNAMIC_TOPIC_CONFIG", "DYNAMIC_BROKER_CONFIG", "DYNAMIC_DEFAULT_BROKER_CONFIG",
-        "STATIC_BROKER_CONFIG", "DEFAULT_CONFIG", "DYNAMIC_BROKER_LOGGER_CONFIG",
+        "STATIC_BROKER_CONFIG", "DEFAULT_CONFIG", "DYNAMIC_BROKER_LOGGER_CONFIG", "DYNAMIC_CLIENT_METRICS_CONFIG",
+        "DYNAMIC_GROUP_CONFIG",
     ];
 
     private readonly ConfigOptions _options = new(OfAll());
-    private readonly Option<string?> _controllers = new("--bootstrap-controller") { Hidden = true };
 
     public static Command Make() => new ConfigsCommand().Build();
 
     private Command Build() => ClientCommands.Make("configs",
-        "Show and change the settings of topics, brokers and their loggers, and also passwords and quotas. "
+        "Show and change the settings of topics, groups, brokers and their loggers, and also passwords and quotas. "
             + "Example: configs --alter --topic orders --add-config retention.ms=3600000",
-        [.. _options.Options, _controllers], RunAsync);
+        [.. _options.Options, _options.Cluster.Controllers], RunAsync);
 
     private Task<int> RunAsync(ParseResult parsed)
     {
-        if (parsed.Has(_controllers)) throw new UserError($"{_controllers.Name} is for KRaft: use --bootstrap-server");
         var entity = _options.ReadEntity(parsed);
-        if (entity is not [{ EntityType: Topic or EntityOptions.Broker or Logger } part])
+        if (entity is not [{ EntityType: Topic or EntityOptions.Broker or Logger or Group } part])
             return UsersCommand.RunAsync(parsed, _options, entity);
         if (parsed.Has(_options.Ensemble) && KafkaTool.Of(parsed) is null)
             throw new UserError("--zookeeper is only for the passwords of users: use --bootstrap-server");
@@ -46,8 +45,8 @@ internal sealed class ConfigsCommand
             if (named?.BrokerId is { } id && !cluster.Brokers.ContainsKey(id))
                 throw new CommandFailure(
                     $"broker {id} isn't running: the brokers are {string.Join(", ", cluster.Brokers.Keys.Order())}");
-            if (changes is not null) return await AlterAsync(admin, named!, changes);
-            foreach (var resource in named is null ? await AllAsync(admin, part.EntityType) : [named])
+            if (changes is not null) return await AlterAsync(admin, named!, changes, KafkaTool.Of(parsed) is not null);
+            foreach (var resource in named is null ? await AllAsync(cluster, admin, part.EntityType) : [named])
                 await DescribeAsync(admin, resource, parsed.Has(_options.All));
             return ExitCodes.Success;
         });
@@ -63,12 +62,15 @@ internal sealed class ConfigsCommand
         (var type, _) => throw new UserError($"--entity-type {type}s needs --entity-name here"),
     };
 
-    private static async Task<IEnumerable<Resource>> AllAsync(AdminClient admin, string type)
+    private static async Task<IEnumerable<Resource>> AllAsync(ClusterClient cluster, AdminClient admin, string type)
     {
-        var names = type == Topic
-            ? (await admin.MetadataAsync()).Topics.Select(topic => topic.Name).Order(StringComparer.Ordinal)
-            : (await admin.MetadataAsync([])).Brokers.OrderBy(b => b.NodeId).Select(b => $"{b.NodeId}").Append("");
-        return names.Select(name => new Resource(type, name));
+        if (type == EntityOptions.Broker)
+            return [.. cluster.Brokers.Keys.Order().Select(id => new Resource(type, $"{id}")), new(type, "")];
+        var names = type == Group || cluster.AsksControllers
+            ? await admin.ListConfigResourcesAsync(new Resource(type, "").Code)
+            : (await admin.MetadataAsync()).Topics.Select(topic => topic.Name);
+        if (type == Group && !cluster.AsksControllers) names = names.Union(await admin.ListGroupsAsync());
+        return names.Order(StringComparer.Ordinal).Select(name => new Resource(type, name));
     }
 
     private ChangedConfig[] ReadChanges(ParseResult parsed)
@@ -109,10 +111,13 @@ internal sealed class ConfigsCommand
         }
     }
 
-    private static async Task<int> AlterAsync(AdminClient admin, Resource resource, ChangedConfig[] changes)
+    /// <summary>Kafka's tool may delete a setting that isn't set, so that a script can run twice.</summary>
+    private static async Task<int> AlterAsync(
+        AdminClient admin, Resource resource, ChangedConfig[] changes, bool isTool)
     {
         var present = (await resource.ReadAsync(admin, wantsAll: false)).Select(setting => setting.Name);
-        if (changes.Where(c => c.Operation == Remove).Select(c => c.Name).Except(present).ToList() is [_, ..] missing)
+        var missing = changes.Where(c => c.Operation == Remove).Select(c => c.Name).Except(present).ToList();
+        if (missing is not [] && !isTool)
             throw new CommandFailure(Printable.Of($"Invalid config(s): {string.Join(',', missing)}"));
         var result = await admin.AlterAsync(
             new() { Type = resource.Code, Name = resource.Name, Configs = changes }, resource.BrokerId);
@@ -126,9 +131,9 @@ internal sealed class ConfigsCommand
     /// <summary>Something that has settings. The defaults of all brokers have an empty name.</summary>
     private sealed record Resource(string Type, string Name)
     {
-        public int? BrokerId { get; } = Type == Topic || Name is "" ? null : GivenOptions.Id(Type, Name);
+        public int? BrokerId { get; } = Type is Topic or Group || Name is "" ? null : GivenOptions.Id(Type, Name);
 
-        public sbyte Code => Type switch { Topic => 2, Logger => 8, _ => 4 };
+        public sbyte Code => Type switch { Topic => 2, Logger => 8, Group => GroupConfigs.ResourceType, _ => 4 };
 
         public override string ToString() => Name is "" ? "the defaults of brokers" : $"{Type} {Name}";
 
@@ -137,6 +142,7 @@ internal sealed class ConfigsCommand
             var result = await admin.DescribeAsync(Code, Name, BrokerId, synonyms: true);
             AdminClient.ThrowIfError(result.Error, $"{this}", result.ErrorMessage);
             var own = Type == Topic ? SettingSources.FromTopic
+                : Type == Group ? GroupConfigs.FromGroup
                 : Name is "" ? SettingSources.FromAllBrokers
                 : SettingSources.FromBroker;
             return Array.FindAll(result.Configs, setting => wantsAll || Type == Logger || setting.Source == own);

@@ -8,7 +8,7 @@ namespace Reference.Commands;
 /// <summary>The options that name whose settings are meant: a user, a client id, both, or something else.</summary>
 internal sealed class EntityOptions
 {
-    public const string Topic = "topic", Broker = "broker", Logger = "broker-logger";
+    public const string Topic = "topic", Broker = "broker", Logger = "broker-logger", Group = "group";
 
     private readonly Option<string[]> _types = new("--entity-type") { HelpName = "type" };
     private readonly Option<string[]> _names =
@@ -37,10 +37,11 @@ internal sealed class EntityOptions
 
     public static EntityOptions OfUsers() => new("users (the default), clients or ips", QuotaEntityPart.User);
 
-    public static EntityOptions OfAll() => new("topics, brokers, broker-loggers, users, clients or ips", null,
+    public static EntityOptions OfAll() => new("topics, brokers, broker-loggers, groups, users, clients or ips", null,
         new(Topic, Topic, "A topic.") { Default = { Hidden = true } },
         new(Broker, Broker, "A broker's id."),
-        new(Logger, Logger, "A broker's id, for the levels of its loggers.") { Default = { Hidden = true } });
+        new(Logger, Logger, "A broker's id, for the levels of its loggers.") { Default = { Hidden = true } },
+        new(Group, Group, "A consumer group.") { Default = { Hidden = true } });
 
     /// <summary>Returns the parts of the entity. A type without a name stands for all of that type.</summary>
     public QuotaComponent[] Read(ParseResult parsed)
@@ -54,7 +55,7 @@ internal sealed class EntityOptions
             throw new UserError("each --entity-name or --entity-default needs its --entity-type");
         parts.InsertRange(0, types.Select((type, at) =>
             at < names.Count ? Named(type, names[at]) : new() { EntityType = type, MatchType = QuotaComponent.Any }));
-        if (parts.Count > 1 && parts.Find(part => part.EntityType is Topic or Broker or Logger) is { } single)
+        if (parts.Count > 1 && parts.Find(part => part.EntityType is Topic or Broker or Logger or Group) is { } single)
             throw new UserError($"a {single.EntityType} can't be combined with another entity");
         if (parts.DistinctBy(part => part.EntityType).Count() < parts.Count)
             throw new UserError("name at most one user and one client");
@@ -77,7 +78,9 @@ internal sealed class EntityOptions
 
     private string TypeOf(string word) => Array.Find(_kinds, kind => $"{kind.Word}s" == word)?.Type
         ?? throw new UserError(Printable.Of($"--entity-type {word}: ")
-            + (word is $"{Topic}s" or $"{Broker}s" or $"{Logger}s" ? "use the command configs" : $"must be {Words}"));
+            + (word is $"{Topic}s" or $"{Broker}s" or $"{Logger}s" or $"{Group}s"
+                ? "use the command configs"
+                : $"must be {Words}"));
 
     private string Words => $"{string.Join(", ", _kinds[..^1].Select(kind => $"{kind.Word}s"))} or {_kinds[^1].Word}s";
 
