@@ -67,7 +67,13 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
         _next = null;
         for (var partition = 0; partition < Partitions; partition++)
         {
-            if (_random.Next(60) == 0) await cluster.Clock.Delay(TransactionMs * 3 / 2, default);
+            var stalls = _random.Next(60) == 0;
+            if (stalls) await cluster.Clock.Delay(TransactionMs * 3 / 2, default);
+            if (stalls && _usesSecondStep && number % 2 == 0)
+            {
+                _next = await EndAsync(producer, commits: false);
+                return;
+            }
             if (!_usesSecondStep) await AddAsync(partition, pid, epoch);
             await ProduceAsync(partition, producer, number);
         }
@@ -77,19 +83,27 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
         if (_random.Next(15) == 0) return;
         var commits = _random.Next(4) > 0;
         if (commits) checker.Transactions.See(number, Sighting.CommitRequested);
-        var ended = await Ask(_coordinator, Apis.EndTxn,
-            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, Committed = commits }, RaisingEnd);
-        Expect(ended.Error);
+        var next = await EndAsync(producer, commits);
         if (!commits && Misbehaves && _random.Next(2) == 0)
         {
             await cluster.Clock.Delay(_random.Next(RetryMs), default);
             await ProduceAsync(0, producer.After(1), number);
             return;
         }
-        _next = _usesSecondStep ? new(ended.ProducerId, ended.ProducerEpoch, 0) : producer.After(1);
+        _next = next;
         if (!commits) return;
         checker.Transactions.See(_lastCommitted = number, Sighting.CommitAcknowledged);
         Interlocked.Increment(ref _acknowledged);
+    }
+
+    /// <summary>Returns how the next transaction begins.</summary>
+    private async Task<BatchSequence> EndAsync(BatchSequence producer, bool commits)
+    {
+        var (pid, epoch, _) = producer;
+        var ended = await Ask(_coordinator, Apis.EndTxn,
+            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, Committed = commits }, RaisingEnd);
+        Expect(ended.Error);
+        return _usesSecondStep ? new(ended.ProducerId, ended.ProducerEpoch, 0) : producer.After(1);
     }
 
     private async Task<BatchSequence> InitAsync()

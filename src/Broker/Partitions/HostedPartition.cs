@@ -101,6 +101,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         {
             FollowsRefusal = producer?.Follows(justRefused),
             IsInternal = isInternal,
+            RaisesEpoch = addsPartition && header.IsTransactional,
         });
     }
 

@@ -54,7 +54,7 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
     public bool IsInternal { get; init; }
 
     /// <summary>
-    /// For a transaction marker: whether it bumps the producer epoch of the transaction that it ends (KIP-890, part 2).
+    /// For a marker or a transactional batch: whether its transaction ends with an epoch bump (KIP-890, part 2).
     /// </summary>
     public bool RaisesEpoch { get; init; }
 

@@ -35,6 +35,9 @@ public partial class Replica
     [Rule("REPL-TXN-2")]
     protected virtual ProducerVerdict CheckTransactional(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
+        // With an epoch for each transaction, no earlier batch can have been deleted or have expired.
+        if (i is { IsInternal: false, RaisesEpoch: true })
+            return producers.Check(s.Lead!.Producers!, batch, isWholeLog: true);
         if (!i.IsInternal) return CheckSequence(s, i, batch);
         return s.Lead!.Producers!.States.TryGetValue(batch.ProducerId, out var state) && batch.Epoch < state.Epoch
             ? ProducerVerdict.Refuse(ReplicaError.InvalidProducerEpoch)

@@ -66,7 +66,7 @@ public partial class TransactionCoordinator
     [Rule("TXN-END-2")]
     protected virtual Step EndAndRaiseEpoch(TransactionsState s, EndRequested i, Transaction t)
     {
-        if (i.Producer == t.Former) return OnEndRepeated(s, i, t);
+        if (i.Producer == t.Former && t.Commits is not null) return OnEndRepeated(s, i, t);
         if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
         if (t.IsPrepared) return Hold(s, i);
         if (i.Commit && t.Phase != TransactionPhase.Ongoing) return Refuse(s, i, TransactionError.InvalidTxnState);
@@ -102,12 +102,12 @@ public partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// Aborts a timed-out transaction and fences its producer. Otherwise the producer would continue, and commit only
-    /// the second half of its records.
+    /// Aborts a timed-out transaction and bumps the epoch, or the producer would commit only the second half of its
+    /// records. It gets the new epoch once it gives the transaction up, with an abort or with InitProducerId.
     /// </summary>
     [Rule("TXN-TIMEOUT-1")]
     protected virtual Transaction TimedOut(Transaction t, long nowMs) =>
-        Raised(Decided(t, commit: false, nowMs), heir: null);
+        Raised(Decided(t, commit: false, nowMs), heir: t.Producer);
 
     private static Transaction Decided(Transaction t, bool commit, long nowMs) => t with
     {

@@ -19,9 +19,9 @@ public partial class TransactionCoordinator
         if (t.IsPrepared) return Hold(s, i);
         if (t.Phase == TransactionPhase.Ongoing)
             return Write(s, i.Id, Raised(Decided(t, commit: false, i.NowMs), i.Current)).Then(after => Hold(after, i));
-        if (i.Current is { } current && current == t.Former && IsUsable(t.Producer)) return Accept(s, i, t);
-
-        return Grant(s, i, Successor(t.Producer, i.SpareId), t.Phase);
+        var isRaised = i.Current is { } current && current == t.Former && IsUsable(t.Producer);
+        if (isRaised && t.Phase == TransactionPhase.Empty) return Accept(s, i, t);
+        return Grant(s, i, isRaised ? t.Producer : Successor(t.Producer, i.SpareId), t.Phase);
     }
 
     /// <summary>

@@ -83,12 +83,13 @@ internal sealed partial class OneReplicaWorld
         var log = LogOf(batch.ProducerId);
         var (isFenced, isNumbered) = (log.IsKnown && batch.Epoch < log.Epoch, !batch.IsMarker && !request.IsInternal);
         var isLateMarker = batch.IsMarker && request.RaisesEpoch && batch.Epoch == log.Epoch && log.IsInTransaction;
+        var hasOwnEpoch = batch.Kind == BatchKind.Transactional && request.RaisesEpoch;
         var leavesGap = log.IsKnown ? batch.FirstSequence != (batch.Epoch == log.Epoch ? log.NextSequence : 0)
-            : batch.FirstSequence != 0 && request.FollowsRefusal is null && Disk.Start == 0;
+            : batch.FirstSequence != 0 && (hasOwnEpoch || (request.FollowsRefusal is null && Disk.Start == 0));
         return
         [
             .. faults,
-            (ReplicaError.NotLeader, isNumbered && !log.IsKnown && request.FollowsRefusal == true),
+            (ReplicaError.NotLeader, isNumbered && !log.IsKnown && !hasOwnEpoch && request.FollowsRefusal == true),
             (ReplicaError.InvalidProducerEpoch, isFenced || isLateMarker),
             (ReplicaError.OutOfOrderSequence, isNumbered && leavesGap && !isFenced),
             (ReplicaError.InvalidTxnState, batch.Kind == BatchKind.Idempotent && log.IsInTransaction),

@@ -60,7 +60,7 @@ internal sealed partial class TransactionLogWorld
 
     /// <summary>Whether the sender has ended its transaction already, but hasn't learned its new epoch.</summary>
     private static bool IsRepeated(TransactionRequest request, Transaction? t) =>
-        request is EndRequested { RaisesEpoch: true } end && end.Producer == t?.Former;
+        request is EndRequested { RaisesEpoch: true } end && end.Producer == t?.Former && t.Commits is not null;
 
     private bool RepeatsGrant(InitRequested init, Transaction? t) =>
         init.Current is not null && init.Current == t?.Former && IsUsable(t.Producer);
@@ -113,7 +113,7 @@ internal sealed partial class TransactionLogWorld
 
     private bool IsDone(TransactionRequest request, Transaction t, bool isWriter) => request switch
     {
-        InitRequested init => !IsOpen(t) && !t.IsPrepared && (isWriter || RepeatsGrant(init, t)),
+        InitRequested init => t.Phase == TransactionPhase.Empty && (isWriter || RepeatsGrant(init, t)),
         AddRequested add => !t.IsPrepared && add.Partitions.IsSubsetOf(t.Partitions),
         EndRequested end => t.Commits == end.Commit && end.Producer == (end.RaisesEpoch ? t.Former : t.Producer),
         _ => true,

@@ -29,8 +29,8 @@ internal sealed partial class TransactionLogWorld
             Require("TXN-TIMEOUT-1", "a start in the future becomes the present, and nothing else changes",
                 Kernel.Fingerprint.Of(next) == Kernel.Fingerprint.Of(old! with { StartedMs = _nowMs }));
         else if (cause is null)
-            Require("TXN-TIMEOUT-1", "without a request, only a timeout aborts, and it fences the producer",
-                HasTimedOut(old) && Decides(old!, next, commit: false, _nowMs) && Succeeds(old!, next, heir: null));
+            Require("TXN-TIMEOUT-1", "without a request, only a timeout aborts, and it raises the epoch",
+                HasTimedOut(old) && Decides(old!, next, commit: false, _nowMs) && Succeeds(old!, next, old!.Producer));
         else
             Require("TXN-LOG-1", "a record does what the oldest waiting request asks, if its sender may ask that",
                 FaultsOf(cause).All(fault => !fault.Applies) && Serves(cause, old, next), () => $"{cause}: {next}");
@@ -56,8 +56,9 @@ internal sealed partial class TransactionLogWorld
             Decides(old!, next, commit: false, init.NowMs) && Succeeds(old!, next, init.Current),
         InitRequested init => next is { Phase: TransactionPhase.Empty, Partitions.IsEmpty: true, StartedMs: -1 }
             && (next.TimeoutMs, next.UpdatedMs, next.Former) == (init.TimeoutMs, init.NowMs, init.Current)
-            && IsUsable(next.Producer) && !RepeatsGrant(init, old) && (old?.Producer.Epoch + 1 < _settings.LastEpoch
-                ? Succeeds(old!, next, init.Current) : next.Producer == new ProducerIdentity(init.SpareId, 0)),
+            && IsUsable(next.Producer) && (RepeatsGrant(init, old) ? next.Producer == old!.Producer
+                : old?.Producer.Epoch + 1 < _settings.LastEpoch ? Succeeds(old!, next, init.Current)
+                : next.Producer == new ProducerIdentity(init.SpareId, 0)),
         AddRequested add => IsOpen(next) && !add.Partitions.IsSubsetOf(old!.Partitions)
             && next.Partitions.SetEquals(old.Partitions.Union(add.Partitions))
             && (next.Producer, next.Former, next.TimeoutMs) == (old.Producer, null, old.TimeoutMs)

@@ -86,7 +86,8 @@ internal sealed partial record SimulatedClient(
                 or (TransactionError)NotLeader or (TransactionError)NotEnoughReplicas => idle,
             TransactionError.InvalidProducerIdMapping when Stage == ClientStage.Adding && Partition == 0 =>
                 idle with { Stage = ClientStage.Initializing },
-            _ when Stage == ClientStage.Writing && error != InvalidProducerEpoch => idle.GiveUp(mayArrive: false),
+            _ when Stage == ClientStage.Writing && (setup.RaisesEpoch || error != InvalidProducerEpoch) =>
+                idle.GiveUp(mayArrive: false),
             _ => idle with { Stage = ClientStage.Stopped },
         };
     }

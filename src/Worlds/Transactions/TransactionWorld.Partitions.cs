@@ -20,7 +20,7 @@ internal sealed partial record TransactionWorld
         new(m.Token, 1, Acks.All, m.Kind == MessageKind.PlainCommit ? null : BatchOf(m))
         {
             IsInternal = m.Partition == _setup.Partitions,
-            RaisesEpoch = m.EndsEarlierEpoch,
+            RaisesEpoch = m.Kind == MessageKind.Batch ? _setup.RaisesEpoch : m.EndsEarlierEpoch,
             FollowsRefusal = false,     // a producer has one batch under way, which so overtakes none
         };
 

@@ -40,7 +40,7 @@ internal class TimeoutKeepsEpoch(TransactionSettings settings) : TransactionCoor
 {
     /// <inheritdoc/>
     protected override Transaction TimedOut(Transaction t, long nowMs) =>
-        base.TimedOut(t, nowMs) with { Producer = t.Producer };
+        base.TimedOut(t, nowMs) with { Producer = t.Producer, Former = null };
 }
 
 /// <summary>Bug F5: the coordinator confirms a partition before its log has it. The next coordinator then commits

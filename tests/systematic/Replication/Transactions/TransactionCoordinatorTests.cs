@@ -186,10 +186,10 @@ public sealed class TransactionCoordinatorTests
             new IdExpiryDue(long.MaxValue));
         Assert.Null(_state.Of(Id).Writing);
         Take(new TimeoutsDue(timedOut), Written);
-        Assert.Equal(new(new(7, 1), Commit: false, Epoch), Markers.Marker);
+        Assert.Equal(new(new(7, 1), Commit: false, Epoch, EndsEarlierEpoch: true), Markers.Marker);
 
         Take(new IdExpiryDue(long.MaxValue), Marked(A), new IdExpiryDue(timedOut + ExpirationMs - 1));
-        Assert.Equal((ProducerFenced, null), (Ask(Init(First)), _state.Of(Id).Writing));
+        Assert.Equal((ProducerFenced, null), (Ask(Add(A)), _state.Of(Id).Writing));
         Take(new IdExpiryDue(timedOut + ExpirationMs), Written);
         Assert.Empty(_state.Entries);
     }
@@ -202,7 +202,7 @@ public sealed class TransactionCoordinatorTests
         Assert.Equal((Ongoing, 10, null), (Stored!.Phase, Stored.StartedMs, _state.Of(Id).Writing));
 
         Take(new TimeoutsDue(11 + TimeoutMs), Written);
-        Assert.Equal(new(new(7, 1), Commit: false, Epoch), Markers.Marker);
+        Assert.Equal(new(new(7, 1), Commit: false, Epoch, EndsEarlierEpoch: true), Markers.Marker);
     }
 
     [Theory, InlineData(MarkerResult.Written), InlineData(MarkerResult.PartitionDeleted)]
