@@ -83,7 +83,7 @@ internal sealed class Rights(AccessGate gate, Api api, Caller caller) : IFetchRi
         AclOperation[] possible = type switch
         {
             ResourceType.Topic => [Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs],
-            ResourceType.Group => [Read, Delete, Describe],
+            ResourceType.Group => [Read, Delete, Describe, DescribeConfigs, AlterConfigs],
             _ => [Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite],
         };
         var isHidden = type == ResourceType.Cluster && !MayOnCluster(Describe);

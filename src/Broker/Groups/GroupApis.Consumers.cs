@@ -97,7 +97,7 @@ public sealed partial class GroupApis
         ClientHost = member.ClientHost,
         SubscribedTopicNames = [.. member.Topics],
         SubscribedTopicRegex = member.Regex ?? "",
-        Assignment = Named(g.AssignmentOf(id).Assigned.Keys),
+        Assignment = Named(g.AssignmentOf(id).Assigned.Keys.Union(g.AssignmentOf(id).Revoking.Keys).Order()),
         TargetAssignment = Named(g.TargetOf(id)),
         MemberType = (sbyte)(member.Classic is null ? 1 : 0),
     };

@@ -20,7 +20,7 @@ public sealed partial class GroupApis
         var answer = await Ask(r.GroupId, (token, now) => new CommitRequested(
             token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, Accepted(sent, refused, now), now))
             .ConfigureAwait(false);
-        return ConsumerZnodes.Answer(r, p => refused.GetValueOrDefault(p, (ErrorCode)answer.Error));
+        return ConsumerZnodes.Answer(r, p => ErrorOf(refused.GetValueOrDefault(p), (ErrorCode)answer.Error));
     }
 
     /// <summary>Handles a TxnOffsetCommit request, whose offsets count if the producer's transaction commits.</summary>
@@ -44,7 +44,7 @@ public sealed partial class GroupApis
                 Partitions = [.. t.Partitions.Select(p => new PartitionResult
                 {
                     Index = p.Index,
-                    Error = refused.GetValueOrDefault(new(t.Name, p.Index), error),
+                    Error = ErrorOf(refused.GetValueOrDefault(new(t.Name, p.Index)), error),
                 })],
             })],
         };
@@ -59,14 +59,14 @@ public sealed partial class GroupApis
             return new()
             {
                 Groups = await r.Groups.DistinctBy(g => g.GroupId)
-                    .InChunksAsync(g => FetchAsync(g, r.RequireStable)).ConfigureAwait(false),
+                    .InChunksAsync(g => FetchAsync(g, r.RequireStable, isAlone: false)).ConfigureAwait(false),
             };
-        var one = await FetchAsync(new() { GroupId = r.GroupId, Topics = r.Topics }, r.RequireStable)
+        var one = await FetchAsync(new() { GroupId = r.GroupId, Topics = r.Topics }, r.RequireStable, isAlone: true)
             .ConfigureAwait(false);
         return new() { Error = one.Error, Topics = one.Topics };
     }
 
-    private async Task<OffsetFetchGroupResult> FetchAsync(OffsetFetchGroup request, bool requiresStable)
+    private async Task<OffsetFetchGroupResult> FetchAsync(OffsetFetchGroup request, bool requiresStable, bool isAlone)
     {
         var (group, named) = (request.GroupId, request.Topics);
         ImmutableArray<TopicPartition>? asked = named is null
@@ -79,7 +79,8 @@ public sealed partial class GroupApis
                 : (request.MemberId ?? "", request.MemberEpoch),
         }).ConfigureAwait(false);
         var (error, unstable) = ((ErrorCode)answer.Error, answer.Unstable.ToHashSet());
-        var found = error == ErrorCode.None
+        // Version 1 has no error for the group.
+        var found = error == ErrorCode.None || !isAlone
             ? answer.Offsets
             : [.. (asked ?? []).Select(p => (p, (CommittedOffset?)null))];
         return new()
@@ -100,6 +101,12 @@ public sealed partial class GroupApis
                 : new() { Index = index, Error = error };
         }
     }
+
+    /// <summary>A member must hear that it has to join again, even if its metadata is too large.</summary>
+    private static ErrorCode ErrorOf(ErrorCode ofPartition, ErrorCode ofGroup) =>
+        ofPartition is ErrorCode.None or ErrorCode.OffsetMetadataTooLarge && ofGroup != ErrorCode.None
+            ? ofGroup
+            : ofPartition;
 
     /// <summary>Runs on the coordinators' event loop. Otherwise a topic's deletion could pass between this check and
     /// the commit.</summary>

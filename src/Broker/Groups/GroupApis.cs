@@ -15,7 +15,7 @@ namespace Reference.Broker.Groups;
 public sealed partial class GroupApis(
     BrokerSettings settings, BrokerCluster cluster, GroupHost groups, TopicCreation topics)
 {
-    private const int AllOperations = (1 << 3) | (1 << 6) | (1 << 8);    // READ, DELETE and DESCRIBE
+    private const int AllOperations = 0b1101_0100_1000;    // READ, DELETE, DESCRIBE, and both for configs
     private const short FirstVersionRequiringId = 4;
     private const short FirstVersionWithBatchLeave = 3;
     private const int MaxNameInMemberId = 1000;
@@ -98,7 +98,7 @@ public sealed partial class GroupApis(
             return new() { Error = (ErrorCode)(answer.Error != GroupError.None ? answer.Error : answer.Members[0]) };
         return new()
         {
-            Error = (ErrorCode)answer.Error,
+            Error = answer.Error == GroupError.UnknownMemberId ? ErrorCode.None : (ErrorCode)answer.Error,
             Members = [.. leaving.Zip(answer.Members, (m, error) => new LeftMember
             {
                 MemberId = m.MemberId,

@@ -182,6 +182,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         var id = new PartitionId(topic, asked.Index);
         if (!host.Orders.PublishedSettings.TryGetValue(id, out var settings)) return Result(host.Lookup.WhyMissing(id));
         if (asked.Records.IsNull) return Result(ErrorCode.CorruptMessage, "the request has no records");
+        if (caller.Version >= FirstVersionWithBatches && IsCutShort(asked.Records.Memory.Span))
+            return Result(ErrorCode.InvalidRecord, "the request has no whole batch");
 
         var nowMs = host.Clock.WallMs;
         var verdict = Convert(asked, settings) ?? BatchCheck.Validate(asked.Records.Memory, settings, nowMs);
@@ -217,6 +219,9 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             return BatchVerdict.Bad(e.Fault, e.Message, e.Record);
         }
     }
+
+    private static bool IsCutShort(ReadOnlySpan<byte> records) =>
+        records.Length < RecordBatch.LengthEnd || new RecordBatch(records).Size > records.Length;
 
     private bool LacksTransactionalId(ProducePartition asked) =>
         request.TransactionalId is null && new RecordBatch(asked.Records.Memory.Span).IsTransactional;

@@ -105,7 +105,9 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
     [Rule("TXN-ADD-2")]
     public async Task<ErrorCode> AddOffsetsAsync(TxnOffsetCommitRequest r, short version)
     {
-        if (version < FirstVersionOfSecondStep || r.Topics.All(t => t.Partitions is [])) return ErrorCode.None;
+        var hasOffsets = r.Topics.Any(t =>
+            t.Partitions.Any(p => CoordinatorLookup.LeaderOf(cluster.View, new(t.Name, p.Index)) is not null));
+        if (version < FirstVersionOfSecondStep || !hasOffsets) return ErrorCode.None;
         if (CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, r.GroupId) is not { } partition)
             return ErrorCode.NotCoordinator;
         TransactionClaim claim = new(r.TransactionalId, AddsPartition: true);
@@ -179,8 +181,9 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         var results = t.VerifyOnly ? PartitionErrors.OfAsync(t.Topics, VerifyOne) : AddAll();
         return new() { TransactionalId = id, Topics = await results.ConfigureAwait(false) };
 
-        async Task<ErrorCode> VerifyOne(PartitionId partition) => (ErrorCode)(await Ask(
-            id, (token, now) => new VerifyRequested(token, id, producer, partition, now)).ConfigureAwait(false)).Error;
+        async Task<ErrorCode> VerifyOne(PartitionId partition) => (await Ask(
+            id, (token, now) => new VerifyRequested(token, id, producer, partition, now)).ConfigureAwait(false)).Error
+            is var error and not TransactionError.InvalidTxnState ? (ErrorCode)error : ErrorCode.TransactionAbortable;
 
         // One bad partition adds none.
         async Task<TopicErrors[]> AddAll()

@@ -50,10 +50,11 @@ public sealed partial class ControllerHost
         List<DeletableTopicResult> refused = [];
         List<string> names = [];
         var ids = ImmutableSortedDictionary.CreateBuilder<string, TopicUuid>(StringComparer.Ordinal);
-        foreach (var topic in asked)
+        foreach (var (topic, times) in asked.GroupBy(t => (t.Name, t.TopicId), (_, all) => (all.First(), all.Count())))
         {
             if (topic.Name is null == (topic.TopicId == Guid.Empty))
                 Refuse(topic, WireError.InvalidRequest, "Name a topic either by its name or by its id.");
+            else if (times > 1) Refuse(topic, WireError.InvalidRequest, "Name each topic only once.");
             else if ((topic.Name ?? nameOf[topic.TopicId].FirstOrDefault()) is { } name)
             {
                 names.Add(name);

@@ -174,6 +174,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
             $"The settings can't be stored: {EnsembleTroubles.Explain(e)}.");
     }
 
-    private static (ErrorCode, string?) UnknownTopic(string name) =>
-        (ErrorCode.UnknownTopicOrPartition, $"The topic {name} doesn't exist.");
+    private static (ErrorCode, string?) UnknownTopic(string name) => MetadataAnswer.IsTopicName(name)
+        ? (ErrorCode.UnknownTopicOrPartition, $"The topic {name} doesn't exist.")
+        : (ErrorCode.InvalidTopicException, "No topic can have this name.");
 }

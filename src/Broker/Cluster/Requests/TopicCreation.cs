@@ -74,7 +74,11 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
             && (version < FirstVersionWithAutoCreateFlag || request.AllowAutoTopicCreation);
         var byId = request.Topics.ToLookup(t => t.TopicId != Guid.Empty || t.Name is null);
         if (byId[true].Any() && version < FirstVersionThatAsksById)
-            throw new MalformedRequestException($"Metadata {version} can't ask for a topic by its id. Use version 12");
+        {
+            response.Topics = [.. request.Topics.Select(t =>
+                new MetadataTopic { Name = t.Name ?? "", TopicId = t.TopicId, Error = ErrorCode.InvalidRequest })];
+            return response;
+        }
         var names = byId[false].Select(t => t.Name).Distinct();
         var named = await Task.WhenAll([.. names.Select(name => Topic(view, name, create, tryCharge))])
             .ConfigureAwait(false);
