@@ -71,6 +71,7 @@ internal sealed class ToolArguments(Command command, IReadOnlyDictionary<string,
             throw new UserError("--bootstrap-controller is refused here: give a broker in --bootstrap-server");
         var longer = _options.FindAll(o => NamesOf(o).Any(IsMeant));
         if (longer.Exists(option => !option.Hidden)) longer.RemoveAll(option => option.Hidden);
+        if (longer.Count > 1) longer.RemoveAll(option => option.Name == "--bootstrap-controller");
         if (longer is [var only]) return only;
         if (longer is [] && renamed.Any(other => other.Value is null && IsMeant(other.Key))) return null;
         throw new UserError(longer.Count > 1
