@@ -8,12 +8,11 @@ namespace Reference.Conformance;
 /// only timing. One counts if it comes again with pauses between the requests, and again with longer ones.</remarks>
 internal sealed class Comparison(ServerPair pair, int parallel)
 {
-    private const int LongestForPairs = 8;
+    private const int LongestForPairs = 6;
 
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(15), Slowest = TimeSpan.FromMilliseconds(150);
 
-    private readonly ConcurrentDictionary<string, Case> _shortest = [];
-    private readonly ConcurrentDictionary<Departure, Case> _departures = [];
+    private readonly ConcurrentDictionary<string, Case> _shortest = [], _departures = [];
     private int _conversations, _answers, _unrepeated;
 
     /// <summary>Gets the other server's transcripts, if they are wanted.</summary>
@@ -32,7 +31,8 @@ internal sealed class Comparison(ServerPair pair, int parallel)
     public List<Case> Differences =>
         [.. _shortest.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
 
-    public List<Case> Departures => [.. _departures.Values.OrderBy(one => one.Departure!.Rule, StringComparer.Ordinal)];
+    public List<Case> Departures =>
+        [.. _departures.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
 
     public Task SearchAsync(IEnumerable<Script> scripts, Action advance, CancellationToken stop) =>
         EachAsync(scripts, advance, async script =>
@@ -45,7 +45,8 @@ internal sealed class Comparison(ServerPair pair, int parallel)
                 foreach (var one in trial.Unexplained) Keep(one);
             }
             foreach (var one in trial.Cases)
-                if (one.Departure is { } known) _departures.AddOrUpdate(known, one, (_, old) => Shorter(old, one));
+                if (one.Departure is { } known)
+                    _departures.AddOrUpdate($"{known.Rule} {known.Topic}", one, (_, old) => Shorter(old, one));
             Interlocked.Increment(ref _conversations);
             Interlocked.Add(ref _answers, trial.Theirs.Count(exchange => !exchange.IsWaiting));
             lock (_shortest) Recording?.Conversations.Add(script.Number, trial.Theirs);
@@ -82,10 +83,16 @@ internal sealed class Comparison(ServerPair pair, int parallel)
     {
         try
         {
-            HashSet<string> tried = [];
-            foreach (var steps in Shrinking.Candidates(() => best.Script.Steps, LongestForPairs))
-                if (!IsDown && best.Script with { Steps = steps } is var script && tried.Add($"{script}"))
+            HashSet<string> tried = [$"{best.Script}"];
+            // Most cases need nothing before their last step, or only what the servers have accepted.
+            var accepted = best.Difference.Before.Where(one => one.MayHaveChanged).Select(one => one.Step);
+            ImmutableArray<int>[] guesses = [[], [.. best.Script.Steps[..^1].Intersect(accepted)]];
+            foreach (var steps in guesses.Concat(Shrinking.Candidates(() => best.Script.Steps[..^1], LongestForPairs)))
+            {
+                var script = best.Script with { Steps = steps.Add(best.Script.Steps[^1]) };
+                if (!IsDown && steps.Length < best.Script.Steps.Length && tried.Add($"{script}"))
                     best = (await TryAsync(script, Slow, enough)).Like(best) ?? best;
+            }
         }
         catch (OperationCanceledException) when (enough.IsCancellationRequested)
         {

@@ -24,6 +24,8 @@ internal abstract class Conversation(Run run)
     /// <summary>Whether something may be left on the server.</summary>
     public bool HasLeftovers { get; protected set; }
 
+    protected bool HasSlipped { get; set; }
+
     protected Run Run => run;
 
     /// <summary>The other server's next exchange. If that has an answer, this server's is worth waiting for.</summary>
@@ -38,7 +40,7 @@ internal abstract class Conversation(Run run)
         {
             foreach (var step in run.Script.Steps)
             {
-                (_step, _draws) = (step, run.Script.DrawsOf(step));
+                (_step, _draws, HasSlipped) = (step, run.Script.DrawsOf(step), false);
                 await StepAsync();
             }
         }
@@ -87,9 +89,12 @@ internal abstract class Conversation(Run run)
 
     protected T Any<T>(params ReadOnlySpan<T> values) => values[Below(values.Length)];
 
-    /// <summary>Returns an odd value one time in twelve, so that most requests have at most one.</summary>
+    /// <summary>Decides to make a mistake. A step makes at most one, since no protocol says which of two a server
+    /// must name.</summary>
+    protected bool Slips(int oneIn) => OneIn(oneIn) && !HasSlipped && (HasSlipped = true);
+
     protected T Mostly<T>(T usual, params ReadOnlySpan<T> odd) =>
-        (Any(odd), OneIn(12)) is (var one, true) ? one : usual;
+        (Any(odd), Slips(12)) is (var one, true) ? one : usual;
 
     /// <summary>Does one of the actions, each as often as its weight says.</summary>
     protected Task OneOfAsync(params (int Weight, Func<Task> Act)[] actions)

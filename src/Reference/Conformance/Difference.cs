@@ -25,6 +25,11 @@ internal sealed record Difference(
 
     public bool Sent(string text) => Their.Request.Contains(text, StringComparison.Ordinal);
 
+    /// <summary>Whether our answer has this text.</summary>
+    public bool Gave(string text) => Exchange.Text(Our.Answer).Contains(text, StringComparison.Ordinal);
+
+    public bool Follows(string api, params string[] texts) => Before.Any(one => one.Shows(api, texts));
+
     /// <summary>Compares two transcripts, which end where the servers' states have parted.</summary>
     public static IEnumerable<Difference> Between(ImmutableArray<Exchange> ours, ImmutableArray<Exchange> theirs)
     {

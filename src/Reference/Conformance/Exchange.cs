@@ -33,6 +33,12 @@ internal sealed record Exchange(int Step, ExchangeKind Kind, string Api, string 
 
     public bool IsLost => Answer is JsonValue && !IsWaiting;
 
+    public bool MayHaveChanged => Kind == ExchangeKind.Write && !Failures(Answer).Any();
+
+    /// <summary>Whether this is a request of the API that has all these texts, in itself or in its answer.</summary>
+    public bool Shows(string api, params string[] texts) =>
+        Api == api && texts.All($"{Request} {Text(Answer)}".Contains);
+
     /// <summary>Whether both servers have accepted and refused the same things. Otherwise their states have parted,
     /// and later differences would mean nothing.</summary>
     public bool HasEffectOf(Exchange other) => Request == other.Request

@@ -29,6 +29,9 @@ internal abstract class Protocol
 {
     public abstract string Name { get; }
 
+    /// <summary>What conversations are about. Their numbers take these in turn.</summary>
+    public abstract string[] Themes { get; }
+
     public abstract ImmutableArray<Departure> Departures { get; }
 
     /// <summary>Makes one harmless request.</summary>

@@ -24,11 +24,19 @@ internal sealed class ConformCommand
         Description = "What the server speaks. By default, both are tried.",
     }.AcceptOnlyFromAmong([.. Protocols.Select(protocol => protocol.Name)]);
 
+    private readonly Option<string> _theme = new Option<string>("--theme")
+    {
+        Description = "Have only conversations about this: "
+            + $"{string.Join("; ", Protocols.Select(one => $"{string.Join(", ", one.Themes)} ({one.Name})"))}.",
+        HelpName = "theme",
+    }.AcceptOnlyFromAmong([.. Protocols.SelectMany(protocol => protocol.Themes)]);
+
     private readonly Option<int?>
         _seed = Number("--seed", 0, int.MaxValue, "The same seed gives the same conversations. The default is 1."),
         _conversations = Number("--conversations", 1, 1_000_000,
             $"How many to have. The default is {DefaultConversations}, with --seconds {DefaultSeconds}."),
-        _seconds = Number("--seconds", 1, 1_000_000, "Stop searching after half of this time, and shrinking after all."),
+        _seconds =
+            Number("--seconds", 1, 1_000_000, "Stop searching after half of this time, and shrinking after all."),
         _parallel = Number("--parallel", 1, 64, "How many conversations go on at once. The default is 8."),
         _timeout = Number("--timeout", 1, 600, "The seconds after which an answer is missing. The default is 10.");
 
@@ -48,7 +56,7 @@ internal sealed class ConformCommand
             + "1: another one. 2: nothing was compared.")
         {
             it._address, it._protocol, it._seed, it._conversations, it._seconds, it._case, it._parallel, it._timeout,
-            it._against, it._record, it._json, it._commandConfig,
+            it._theme, it._against, it._record, it._json, it._commandConfig,
         };
         command.SetAction((parsed, _) => it.RunAsync(parsed));
         return command;
@@ -95,7 +103,6 @@ internal sealed class ConformCommand
                 || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path)))))
                 throw new UserError($"{option.Name} {path}: must be a file in a folder that exists");
         var seed = recording?.Seed ?? parsed.GetValue(_seed) ?? 1;
-        var scripts = Scripts(parsed, seed, recording);
         var theirs = recording is null ? EndpointAt(parsed, address, _address.Name, NetworkOf(parsed)) : null;
         var against = parsed.GetValue(_against) is { } other ? EndpointAt(parsed, other, _against.Name) : null;
         foreach (var server in new[] { theirs, against }.OfType<Endpoint>()) await ReachAsync(server);
@@ -110,6 +117,7 @@ internal sealed class ConformCommand
         foreach (var protocol in Protocols.Where(one => one.Name == (spoken ?? one.Name)))
         {
             if ((recording?.Survey ?? await SurveyAsync(protocol)) is not { } survey) continue;
+            var scripts = Scripts(parsed, protocol, seed, recording);
             var (cluster, own) = against is null ? await protocol.StartOursAsync(survey) : default;
             await using var started = cluster;
             var pair = new ServerPair(protocol, survey, prefix, against ?? EndpointAt(parsed, own, own, isOurs: true))
@@ -161,11 +169,11 @@ internal sealed class ConformCommand
             advance => comparison.ConfirmAsync(advance, isCase ? new(canceled: true) : shrinking.Token, stop));
     }
 
-    private IEnumerable<Script> Scripts(ParseResult parsed, int seed, Recording? recording)
+    private IEnumerable<Script> Scripts(ParseResult parsed, Protocol protocol, int seed, Recording? recording)
     {
         if (parsed.GetValue(_case) is { } text)
         {
-            Refuse(parsed, _case.Name, _seed, _conversations, _record);
+            Refuse(parsed, _case.Name, _seed, _conversations, _theme, _record);
             var script = Script.Parse(text)
                 ?? throw new UserError($"--case {text}: must look like 1:17:0,4,9. Copy it from a report.");
             return recording is null || (script.Seed == seed && recording.Conversations.ContainsKey(script.Number)
@@ -174,8 +182,12 @@ internal sealed class ConformCommand
                 : throw new UserError($"--case {text}: the recording doesn't have it. Name the server instead.");
         }
         var count = parsed.GetValue(_conversations) ?? recording?.Conversations.Count ?? DefaultConversations;
-        var numbers = recording?.Conversations.Keys.Take(count) ?? Enumerable.Range(0, count);
-        return numbers.Select(number => new Script(seed, number));
+        var (themes, theme) = (protocol.Themes, parsed.GetValue(_theme));
+        if (theme is not null && !themes.Contains(theme))
+            throw new UserError($"--theme {theme}: {protocol.Name} has only {string.Join(", ", themes)}");
+        return (recording?.Conversations.Keys ?? Enumerable.Range(0, int.MaxValue))
+            .Where(number => theme is null || themes[number % themes.Length] == theme)
+            .Take(count).Select(number => new Script(seed, number));
     }
 
     private INetwork NetworkOf(ParseResult parsed)

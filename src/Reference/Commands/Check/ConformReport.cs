@@ -40,7 +40,7 @@ internal sealed class ConformReport(string address, string? against, string pref
         foreach (var one in departures) PrintDeparture(one);
         foreach (var (i, one) in differences.Index()) PrintDifference($"{i + 1} of {differences.Count}", one, protocol);
         Screen.Line($"\n{comparison.Conversations:N0} conversations with {comparison.Answers:N0} answers in "
-            + $"{_clock.Elapsed.TotalSeconds:F0} s. Differences that went away with pauses: {comparison.Unrepeated:N0}.");
+            + $"{_clock.Elapsed.TotalSeconds:F0} s. Differences that went away with pauses: {comparison.Unrepeated}.");
         var failure = comparison.IsDown ? $"{address} has stopped answering. To find the cause, use --parallel 1."
             : isInterrupted ? "The comparison was interrupted, so a difference may be only timing."
             : comparison.Answers == 0 ? "Nothing was compared. Allow more --seconds or --conversations."
@@ -82,7 +82,8 @@ internal sealed class ConformReport(string address, string? against, string pref
         for (var line = 1; rest.Length > 0 && line <= MaxLines; line++, label = "")
         {
             var end = rest.Length <= room ? rest.Length : rest.LastIndexOf(' ', room) is > 0 and var at ? at : room;
-            Screen.Line($"  {label,2 - Indent}{rest[..end]}{(line == MaxLines && end < rest.Length ? " …" : "")}", style);
+            Screen.Line($"  {label,2 - Indent}{rest[..end]}{(line == MaxLines && end < rest.Length ? " …" : "")}",
+                style);
             rest = rest[end..].TrimStart();
         }
     }
@@ -94,7 +95,8 @@ internal sealed class ConformReport(string address, string? against, string pref
     private static void PrintDeparture(Case one)
     {
         var (original, here) = RowOf(one.Departure!);
-        Screen.Line($"\nKnown departure: {one.Departure!.Topic} ({one.Departure.Rule}), in {one.Difference.Api}", "bold");
+        Screen.Line($"\nKnown departure: {one.Departure!.Topic} ({one.Departure.Rule}), in {one.Difference.Api}",
+            "bold");
         Print("Apache", original);
         Print("ours", here);
     }
@@ -102,7 +104,8 @@ internal sealed class ConformReport(string address, string? against, string pref
     private void PrintDifference(string number, Case one, Protocol protocol)
     {
         var difference = one.Difference;
-        Screen.Line(Printable.Of($"Difference {number}: {difference.Api} {difference.Field}").Insert(0, "\n"), "bold red");
+        Screen.Line(Printable.Of($"Difference {number}: {difference.Api} {difference.Field}").Insert(0, "\n"),
+            "bold red");
         foreach (var earlier in difference.Before.Where(e => e is not { Kind: ExchangeKind.Arrival, IsWaiting: true }))
         {
             Print(LabelOf(earlier), earlier.Request);
@@ -120,7 +123,8 @@ internal sealed class ConformReport(string address, string? against, string pref
     /// <summary>Of the rules for this request, prefers one that names our error, and then one that names theirs.
     /// </summary>
     private SpecRule? RuleOf(Difference difference, Protocol protocol) => protocol.RulesOf(difference)
-        .SelectMany(name => _rules.Value.Values.Where(rule => $"{rule.Id}-".StartsWith($"{name}-", StringComparison.Ordinal)))
+        .SelectMany(name =>
+            _rules.Value.Values.Where(rule => $"{rule.Id}-".StartsWith($"{name}-", StringComparison.Ordinal)))
         .MaxBy(rule => !difference.IsOfError ? 0
             : rule.Text.Contains(difference.Ours, StringComparison.Ordinal) ? 2
             : rule.Text.Contains(difference.Theirs, StringComparison.Ordinal) ? 1 : 0);

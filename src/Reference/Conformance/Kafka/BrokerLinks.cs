@@ -25,9 +25,10 @@ internal sealed class BrokerLinks(Endpoint server, CancellationToken stop) : IDi
         (Brokers, Controller) = (cluster.Brokers, cluster.ControllerId);
     }
 
-    public async Task<KafkaConnection> ToAsync(int broker) => _shared.GetValueOrDefault(broker) is { IsBroken: false } open
-        ? open
-        : _shared[broker] = await OpenAsync(broker, "conform");
+    public async Task<KafkaConnection> ToAsync(int broker) =>
+        _shared.GetValueOrDefault(broker) is { IsBroken: false } open
+            ? open
+            : _shared[broker] = await OpenAsync(broker, "conform");
 
     /// <summary>Opens a connection for a request that may block it.</summary>
     public async Task<KafkaConnection> OpenAsync(int broker, string clientId)
@@ -41,7 +42,8 @@ internal sealed class BrokerLinks(Endpoint server, CancellationToken stop) : IDi
     }
 
     /// <summary>Sends a request that isn't compared, because it only prepares, waits or cleans up.</summary>
-    public async Task<TResponse> SendAsync<TRequest, TResponse>(int broker, Api<TRequest, TResponse> api, TRequest request)
+    public async Task<TResponse> SendAsync<TRequest, TResponse>(
+        int broker, Api<TRequest, TResponse> api, TRequest request)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         var link = await ToAsync(broker);

@@ -14,7 +14,7 @@ internal sealed partial class KafkaConversation
     private const int MaxDelayed = 4;
 
     private readonly List<Delayed> _delayed = [];
-    private string? _leader;
+    private string? _leader, _dynamicId;
     private int _classicJoins, _delayedSoFar;
 
     private async Task ActAsClassicAsync()
@@ -24,6 +24,8 @@ internal sealed partial class KafkaConversation
         var (member, isOdd) = (MemberAt(number), OneIn(4));
         var odd = Any(ApiKey.JoinGroup, ApiKey.JoinGroup, ApiKey.SyncGroup, ApiKey.Heartbeat, ApiKey.LeaveGroup);
         if (!isOdd && _delayed.Exists(one => one.Sender == member)) member = MemberAt(number == 0 ? 1 : 0);
+        if (_delayed.Exists(one => one.Sender == member) && !OneIn(4))
+            (isOdd, odd) = (true, Any(ApiKey.Heartbeat, ApiKey.Heartbeat, ApiKey.LeaveGroup));
         if (isOdd && odd == ApiKey.JoinGroup && OneIn(member.Instance is null ? 8 : 2)) member.Restart();
         await ((isOdd ? odd : member.Next) switch
         {
@@ -38,24 +40,28 @@ internal sealed partial class KafkaConversation
     /// </summary>
     private async Task JoinAsync(Member member)
     {
-        if (_theme == Theme.MixedGroup) await TopicAsync("a");
+        var isMixed = _theme == Theme.MixedGroup;
+        if (isMixed) await TopicAsync("a");
         if (member.Id == "") (member.Client, _classicJoins) = (NextClient(), _classicJoins + 1);
         member.Topics = Mostly(member.Topics, ["a"], ["a", "missing"]);
         var (claim, isCooperative) = (ClaimOf(member), HasTrait(8, 3));
-        var subscription = new Subscription([.. member.Topics.Select(name => Run.Prefix + name)], isCooperative ? member.Owned : []);
+        var subscription =
+            new Subscription([.. member.Topics.Select(name => Run.Prefix + name)], isCooperative ? member.Owned : []);
         var request = new JoinGroupRequest
         {
             GroupId = Group,
             MemberId = claim.Id,
             GroupInstanceId = claim.Instance,
-            SessionTimeoutMs = OneIn(30) ? Any(-1, int.MaxValue) : GroupTimeoutMs,
-            RebalanceTimeoutMs = GroupTimeoutMs,
-            ProtocolType = OneIn(30) ? Any("", "connect") : "consumer",
+            SessionTimeoutMs = Slips(30) ? Any(-1, int.MaxValue) : _sessionMs,
+            RebalanceTimeoutMs = _rebalanceMs,
+            ProtocolType = Slips(30) ? Any("", "connect") : "consumer",
             Protocols = [.. Mostly<string[]>(["range"], ["range", "sticky"], ["sticky"], []).Select(name =>
                 new JoinGroupProtocol { Name = name, Metadata = [.. ConsumerProtocol.Write(subscription).Bytes] })],
         };
-        var version = Version(Apis.JoinGroup, from: member.Instance is null ? 0 : 5);
-        await AskDelayedAsync(member, Apis.JoinGroup, request, version, "PreparingRebalance", joined =>
+        var version = Version(Apis.JoinGroup,
+            from: claim.Instance is not null ? 5 : isMixed ? 4 : _rebalanceMs == _sessionMs ? 0 : 1);
+        if (isMixed && claim is { Instance: null, Id: not "" } && (_dynamicId ??= claim.Id) != claim.Id) return;
+        await AskDelayedAsync(member, Apis.JoinGroup, request, version, joined =>
         {
             LearnMember(joined.Error is ErrorCode.None or ErrorCode.MemberIdRequired ? joined.MemberId : null);
             if (joined.Error == ErrorCode.MemberIdRequired) member.Id = joined.MemberId;
@@ -63,6 +69,7 @@ internal sealed partial class KafkaConversation
             else (member.Id, member.Epoch, member.Joined, member.Next, _leader) =
                 (joined.MemberId, joined.GenerationId, joined, ApiKey.SyncGroup, joined.Leader);
         });
+        if (claim.Id == "" && member is { Id: not "", Epoch: -1 } && !Slips(5)) await JoinAsync(member);
     }
 
     private Task SyncAsync(Member member)
@@ -75,8 +82,8 @@ internal sealed partial class KafkaConversation
             GenerationId = claim.Epoch,
             MemberId = claim.Id,
             GroupInstanceId = claim.Instance,
-            ProtocolType = Mostly("consumer", "connect", null),
-            ProtocolName = Mostly(member.Joined?.ProtocolName ?? "range", "sticky", null),
+            ProtocolType = Slips(25) ? Any("connect", null) : "consumer",
+            ProtocolName = Slips(25) ? "odd" : member.Joined?.ProtocolName ?? "range",
             Assignments = [.. others.Take(PartitionCount).Select((id, i) => new SyncGroupAssignment
             {
                 MemberId = id,
@@ -84,7 +91,7 @@ internal sealed partial class KafkaConversation
             })],
         };
         var version = Version(Apis.SyncGroup);
-        return RepeatablyAsync(() => AskDelayedAsync(member, Apis.SyncGroup, request, version, "CompletingRebalance", synced =>
+        return RepeatablyAsync(() => AskDelayedAsync(member, Apis.SyncGroup, request, version, synced =>
         {
             if (synced.Error != ErrorCode.None) Heed(member, claim, synced.Error);
             else (member.Next, member.Owned) =
@@ -96,7 +103,13 @@ internal sealed partial class KafkaConversation
     {
         var claim = ClaimOf(member);
         return RepeatablyAsync(async () => Heed(member, claim, (await AskAsync(_coordinators[Group], Apis.Heartbeat,
-            new() { GroupId = Group, GenerationId = claim.Epoch, MemberId = claim.Id, GroupInstanceId = claim.Instance })).Error));
+            new()
+            {
+                GroupId = Group,
+                GenerationId = claim.Epoch,
+                MemberId = claim.Id,
+                GroupInstanceId = claim.Instance,
+            })).Error));
     }
 
     private async Task LeaveAsync(Member member)
@@ -107,11 +120,13 @@ internal sealed partial class KafkaConversation
         {
             GroupId = Group,
             MemberId = claim.Id,
-            Members = Mostly<LeavingMember[]>([leaving], [], [leaving, leaving], [leaving, new() { MemberId = MessageView.MadeUpMember }]),
+            Members = Mostly<LeavingMember[]>([leaving], [], [leaving, leaving],
+                [leaving, new() { MemberId = MessageView.MadeUpMember }]),
         });
         if (left is not { Error: ErrorCode.None, Members: [] or [{ Error: ErrorCode.None }, ..] }) return;
         EndIfLeaderIsOpen(others: _classicJoins - (member.Client == "" ? 0 : 1),
-            leaderStays: _leader is not (null or "") && _leader != claim.Id && leaving.MemberId != "" && !_assignsAtOnce);
+            leaderStays: _leader is not (null or "") && _leader != claim.Id && leaving.MemberId != ""
+                && !_assignsAtOnce);
         member.Restart();
     }
 
@@ -131,14 +146,15 @@ internal sealed partial class KafkaConversation
             or ErrorCode.GroupIdNotFound) member.Restart();
     }
 
-    private async Task AskDelayedAsync<TRequest, TResponse>(Member sender, Api<TRequest, TResponse> api, TRequest request,
-        short version, string waitsIn, Action<TResponse> learn)
+    private async Task AskDelayedAsync<TRequest, TResponse>(Member sender, Api<TRequest, TResponse> api,
+        TRequest request, short version, Action<TResponse> learn)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         if (_delayed.Count == MaxDelayed) return;
-        var (link, text) = (await Links.OpenAsync(_coordinators[Group], sender.Client), _view.Request(api, version, request));
+        var (link, text) =
+            (await Links.OpenAsync(_coordinators[Group], sender.Client), _view.Request(api, version, request));
         var response = await Links.AwaitAsync(api, text, () => Task.FromResult(link.Send(api, request, version)));
-        var sent = new Delayed(sender, $"{api.Key}", ++_delayedSoFar, waitsIn, response, async () =>
+        var sent = new Delayed(sender, $"{api.Key}", ++_delayedSoFar, response, async () =>
         {
             using (link) learn(await Links.AwaitAsync(api, text, () => response));
             return _view.Response(version, await response);
@@ -159,7 +175,8 @@ internal sealed partial class KafkaConversation
     {
         for (var clock = Stopwatch.StartNew(); !request.Response.IsCompleted && clock.Elapsed < Run.Server.Timeout / 2;)
         {
-            await await Task.WhenAny(Task.WhenAny(request.Response), Task.Delay(kind == ExchangeKind.Write ? Grace : Grace / 4, Run.Stop));
+            await Task.WhenAny(request.Response, Task.Delay(kind == ExchangeKind.Write ? Grace : Grace / 4));
+            Run.Stop.ThrowIfCancellationRequested();
             if (request.Response.IsCompleted || Expected is { IsWaiting: false }) continue;
             if (((await DescribeGroupAsync())?.State ?? request.WaitsIn) == request.WaitsIn) break;
         }
@@ -167,5 +184,8 @@ internal sealed partial class KafkaConversation
         await NoteAsync(kind, request.Api, text, isAnswered ? await request.Take() : Exchange.NothingYet);
     }
 
-    private sealed record Delayed(Member Sender, string Api, int Number, string WaitsIn, Task Response, Func<Task<JsonNode>> Take);
+    private sealed record Delayed(Member Sender, string Api, int Number, Task Response, Func<Task<JsonNode>> Take)
+    {
+        public string WaitsIn => Api == nameof(ApiKey.JoinGroup) ? "PreparingRebalance" : "CompletingRebalance";
+    }
 }

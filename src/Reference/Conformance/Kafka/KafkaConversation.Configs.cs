@@ -3,10 +3,10 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Conformance.Kafka;
 
-/// <summary>This part changes and reads the settings of the conversation's topics.</summary>
+/// <summary>This part changes and reads the settings of the conversation's topics and group.</summary>
 internal sealed partial class KafkaConversation
 {
-    private const sbyte TopicResource = 2, SetOnTopic = 1;
+    private const sbyte TopicResource = 2, SetOnTopic = 1, Set = 0, Delete = 1, Append = 2, Subtract = 3;
 
     /// <summary>None of these makes a server delete or compact records within a conversation.</summary>
     private static readonly string[] ValidSettings =
@@ -34,19 +34,20 @@ internal sealed partial class KafkaConversation
 
     private async Task AlterConfigsAsync()
     {
-        var (topic, first, validateOnly) = (await AnyTopicAsync(), Setting(isValid: !OneIn(3)), OneIn(8));
+        var (topic, first, validateOnly) = (await AnyTopicAsync(), Setting(isValid: !Slips(3)), OneIn(8));
         var settings = Mostly<TopicSetting[]>([first], [], [first, first], [first, Setting(isValid: false)]);
-        var (times, operation) = (Mostly(1, 2), Mostly(Any<sbyte>(0, 0, 0, 1, 2, 3), (sbyte)9));
+        var operation = Slips(3) ? Any<sbyte>(Append, Subtract, Append, Subtract, 9) : Any(Set, Set, Delete);
         if (OneIn(3))
             await AskAsync(Home, Apis.AlterConfigs, new()
             {
                 ValidateOnly = validateOnly,
-                Resources = [.. Enumerable.Repeat(new AlteredResource
+                // Kafka 4.3 never answers if this request names a topic twice.
+                Resources = [new()
                 {
                     Type = TopicResource,
                     Name = topic.Name,
                     Configs = [.. settings.Select(one => new AlteredConfig { Name = one.Name, Value = one.Value })],
-                }, times)],
+                }],
             });
         else
             await AskAsync(Home, Apis.IncrementalAlterConfigs, new()
@@ -58,10 +59,23 @@ internal sealed partial class KafkaConversation
                     Name = topic.Name,
                     Configs = [.. settings.Select(one =>
                         new ChangedConfig { Name = one.Name, Value = one.Value, Operation = operation })],
-                }, times)],
+                }, Mostly(1, 2))],
             });
         // No request tells when the logs obey.
         await Task.Delay(Grace, Run.Stop);
+    }
+
+    private async Task ValidateGroupConfigAsync()
+    {
+        var (name, value) = Any(("consumer.session.timeout.ms", "50000"), ("consumer.session.timeout.ms", "-1"),
+            ("consumer.heartbeat.interval.ms", "soon"), ("consumer.heartbeat.interval.ms", "9000000"),
+            ("no.such.key", "1"));
+        await AskAsync(Home, Apis.IncrementalAlterConfigs, new()
+        {
+            ValidateOnly = true,
+            Resources =
+                [new() { Type = GroupResource, Name = Group, Configs = [new() { Name = name, Value = value }] }],
+        });
     }
 
     /// <summary>What a topic inherits is the operator's choice, so only its own values are compared.</summary>

@@ -5,30 +5,35 @@ using Reference.Wire.Protocol;
 namespace Reference.Conformance.Kafka;
 
 /// <summary>This part plays the members of the consumer protocol (KIP-848). They ask for the assignor <c>range</c>,
-/// whose result follows from their ids.</summary>
+/// whose result follows from the order of ids. Theirs begin with a tilde, to come after all that a server makes.
+/// </summary>
 internal sealed partial class KafkaConversation
 {
     private const sbyte GroupResource = 32;
+    private const int FirstConsumer = 3;
 
     private bool _assignsAtOnce;
 
     private async Task ActAsConsumerAsync()
     {
-        var (version, member) = (Version(Apis.ConsumerGroupHeartbeat), MemberAt(3 + Below(HasTrait(9, 3) ? 3 : 2)));
-        var coordinator = await GroupAsync();
-        await TopicAsync("a");
-        if (!_assignsAtOnce) await SetAssignmentIntervalAsync("0");
-        if (OneIn(20))
-        {
-            await (OneIn(2) ? LeaveAsync(member) : AddPartitionsAsync());
-            return;
-        }
+        var member = MemberAt(FirstConsumer + Below(HasTrait(9, 3) ? 3 : 2));
+        if (!Serves(Apis.ConsumerGroupHeartbeat)) return;
+        await GroupAsync();
         if (OneIn(20)) member.Restart();
-        if (member.Id == "") LearnMember(member.Id = NextClient());
-        var (claim, changesTopics) = (ClaimOf(member), OneIn(8));
-        if (changesTopics) member.Topics = Any<string[]>(["a"], ["a", "b"], ["b"], ["a", "missing"], []);
-        if (member.Topics.Contains("b")) await TopicAsync("b");
-        var request = HeartbeatOf(member, claim, OneIn(7) ? Any(-1, -1, -2, 0) : Math.Max(0, claim.Epoch), changesTopics);
+        await OneOfAsync((1, () => LeaveAsync(member)), (1, AddPartitionsAsync), (26, () => BeatAsync(member)),
+            (5, () => BeatAsync(member, epoch: Any(-1, -1, -2, 0))),
+            (4, () =>
+                BeatAsync(member, topics: Any<string[]>(["a"], ["a", "b"], ["b"], ["a", "missing"], ["missing"]))));
+    }
+
+    private async Task BeatAsync(Member member, int? epoch = null, string[]? topics = null)
+    {
+        var (version, coordinator) = (Version(Apis.ConsumerGroupHeartbeat), await GroupAsync());
+        foreach (var name in member.Topics = topics ?? member.Topics) await TopicAsync(name);
+        if (!_assignsAtOnce) await SetAssignmentIntervalAsync("0");
+        if (member.Id == "") LearnMember(member.Id = $"~{NextClient()}");
+        var claim = ClaimOf(member);
+        var request = HeartbeatOf(member, claim, epoch ?? Math.Max(0, claim.Epoch), changesTopics: topics is not null);
         await RepeatablyAsync(async () =>
         {
             var answer = await AskAsync(coordinator, Apis.ConsumerGroupHeartbeat, request, version);
@@ -54,18 +59,24 @@ internal sealed partial class KafkaConversation
             MemberId = claim.Id,
             MemberEpoch = epoch,
             InstanceId = claim.Instance,
-            RebalanceTimeoutMs = isFull ? GroupTimeoutMs : -1,
+            RebalanceTimeoutMs = isFull ? _rebalanceMs : -1,
             ServerAssignor = isFull ? "range" : null,
-            SubscribedTopicNames = isFull || changesTopics ? [.. member.Topics.Select(name => Run.Prefix + name)] : null,
+            SubscribedTopicNames =
+                isFull || changesTopics ? [.. member.Topics.Select(name => Run.Prefix + name)] : null,
             TopicPartitions = OneIn(4) && !isFull ? null :
             [
                 .. member.Owned.Where(_ => epoch != 0).GroupBy(one => one.Topic, one => one.Partition).Select(owned =>
-                    new TopicIdPartitions { TopicId = Named(owned.Key[Run.Prefix.Length..]).Id, Partitions = [.. owned] }),
+                    new TopicIdPartitions
+                    {
+                        TopicId = Named(owned.Key[Run.Prefix.Length..]).Id,
+                        Partitions = [.. owned],
+                    }),
             ],
         };
-        if (OneIn(8))
-            Any<Action>(() => request.ServerAssignor = "odd", () => request.InstanceId = "", () => request.RackId = Any("", "r"),
-                () => request.RebalanceTimeoutMs = -1, () => request.SubscribedTopicNames = null, () => request.MemberEpoch = -3,
+        if (epoch >= 0 && Slips(8))
+            Any<Action>(() => request.ServerAssignor = "odd", () => request.InstanceId = "",
+                () => request.RackId = Any("", "r"), () => request.RebalanceTimeoutMs = -1,
+                () => (request.MemberEpoch, request.SubscribedTopicNames) = (0, null), () => request.MemberEpoch = -3,
                 () => request.SubscribedTopicRegex = Any("(", ""), () => request.TopicPartitions = null,
                 () => request.TopicPartitions = [new() { TopicId = Named("a").Id, Partitions = [0, 1, 2] }])();
         return request;
@@ -75,9 +86,10 @@ internal sealed partial class KafkaConversation
     /// say otherwise. A server without that setting refuses it, which does no harm.</summary>
     private async Task SetAssignmentIntervalAsync(string? ms)
     {
-        _assignsAtOnce = true;
+        _assignsAtOnce = _view.HasEpochs = true;
         if (!Serves(Apis.IncrementalAlterConfigs)) return;
-        ChangedConfig interval = new() { Name = "consumer.assignment.interval.ms", Value = ms, Operation = (sbyte)(ms is null ? 1 : 0) };
+        ChangedConfig interval =
+            new() { Name = "consumer.assignment.interval.ms", Value = ms, Operation = ms is null ? Delete : Set };
         await Links.SendAsync(_coordinators[Group], Apis.IncrementalAlterConfigs,
             new() { Resources = [new() { Type = GroupResource, Name = Group, Configs = [interval] }] });
         if (ms is not null) await Task.Delay(Grace, Run.Stop);

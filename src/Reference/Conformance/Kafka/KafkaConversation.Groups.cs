@@ -7,12 +7,10 @@ namespace Reference.Conformance.Kafka;
 /// <summary>This part has what both kinds of group share: members, offsets, and an admin client's requests.</summary>
 internal sealed partial class KafkaConversation
 {
-    private const int GroupTimeoutMs = 60_000;
-
     private readonly SortedDictionary<int, Member> _members = [];
     private readonly HashSet<string> _memberIds = [];
     private bool _hasGroup;
-    private int _clients;
+    private int _clients, _sessionMs = 60_000, _rebalanceMs = 60_000;
 
     private string Group => $"{Run.Prefix}g";
 
@@ -21,16 +19,25 @@ internal sealed partial class KafkaConversation
     {
         var coordinator = await CoordinatorAsync(Group, type: 0);
         if (!_hasGroup && Serves(Apis.OffsetFetch))
-            await Links.UntilAsync(Apis.OffsetFetch, "the coordinator has loaded", async () => !Passing.Contains(MessageView.NameOf(
-                (await Links.SendAsync(coordinator, Apis.OffsetFetch, new() { GroupId = Group, Topics = [] })).Error)));
+            await Links.UntilAsync(Apis.OffsetFetch, "the coordinator has loaded", async () =>
+            {
+                var got = await Links.SendAsync(coordinator, Apis.OffsetFetch, new() { GroupId = Group, Topics = [] });
+                return !Passing.Contains(MessageView.NameOf(got.Error));
+            });
         _hasGroup = true;
+        if (_theme == Theme.MixedGroup) _view.HasEpochs = _view.HidesEpochs = true;
         return coordinator;
     }
 
     private Member MemberAt(int number) => _members[number] = _members.GetValueOrDefault(number)
-        ?? new() { Instance = HasTrait(6, 2) && HasTrait(10 + number, 2) ? $"static{number % 3}" : null };
+        ?? new() { Instance = IsStatic(number) ? $"static{number % 3}" : null };
 
-    /// <summary>Names a new client. Member ids begin with that name, so assignors find them in the same order.</summary>
+    /// <summary>A consumer group gives classic members random ids, so assignors find two in any order.</summary>
+    private bool IsStatic(int number) =>
+        (_theme == Theme.MixedGroup && number is 1 or 2) || (HasTrait(6, 2) && HasTrait(10 + number, 2));
+
+    /// <summary>Names a new client. Member ids begin with that name, so assignors find them in the same order.
+    /// </summary>
     private string NextClient() => $"client{++_clients:00}";
 
     private void LearnMember(string? id)
@@ -41,14 +48,14 @@ internal sealed partial class KafkaConversation
     private Claim ClaimOf(Member member)
     {
         var own = new Claim(member.Id, member.Epoch, member.Instance);
-        var odd = Any(own with { Epoch = Math.Max(1, own.Epoch - 1) }, own with { Epoch = Math.Max(1, own.Epoch + 1) },
+        var odd = Any(own with { Epoch = member.FormerEpoch }, own with { Epoch = MessageView.MadeUpId },
             own with { Id = member.FormerId }, own with { Instance = Any(null, "static0", "static1") });
-        return OneIn(7) ? odd : own;
+        return Slips(7) ? odd : own;
     }
 
     private Claim Committer() => (Below(_members.Count), OneIn(5)) is (var at, false) && _members.Count > 0
         ? ClaimOf(_members.Values.ElementAt(at))
-        : Mostly<Claim>(new("", -1, null), new("", 1, null), new(MessageView.MadeUpMember, Any(-1, 1), null));
+        : Mostly<Claim>(new("", -1, null), new Claim(MessageView.MadeUpMember, Any(-1, MessageView.MadeUpId), null));
 
     private string? AnyMetadata() => Mostly(Any("", "note", null), new string('x', 4096), new string('x', 4097));
 
@@ -58,7 +65,7 @@ internal sealed partial class KafkaConversation
     {
         var ((topic, partitions, _), coordinator, claim) = (await PartitionsAsync(), await GroupAsync(), Committer());
         // Version 0 stores offsets in znodes, which no request deletes.
-        var version = Version(Apis.OffsetCommit, from: _theme == Theme.ConsumerGroup && !OneIn(6) ? 9 : 1);
+        var version = Version(Apis.OffsetCommit, from: claim.Id is ['~', ..] && !Slips(12) ? 9 : 1);
         var request = new OffsetCommitRequest
         {
             GroupId = Group,
@@ -83,14 +90,21 @@ internal sealed partial class KafkaConversation
 
     private async Task FetchOffsetsAsync()
     {
-        var ((topic, partitions, _), version, claim) = (await PartitionsAsync(), Version(Apis.OffsetFetch), Committer());
-        OffsetFetchTopic[]? topics =
-            OneIn(3) && version >= 2 ? null : [new() { Name = topic.Name, TopicId = topic.Id, Partitions = partitions }];
+        var ((topic, partitions, _), version, claim) =
+            (await PartitionsAsync(), Version(Apis.OffsetFetch), Committer());
+        OffsetFetchTopic[]? topics = OneIn(3) && version >= 2 ? null
+            : [new() { Name = topic.Name, TopicId = topic.Id, Partitions = partitions }];
         await AskAsync(await GroupAsync(), Apis.OffsetFetch, new()
         {
             GroupId = Group,
             Topics = topics,
-            Groups = [new() { GroupId = Group, Topics = topics, MemberId = claim.Id == "" ? null : claim.Id, MemberEpoch = claim.Epoch }],
+            Groups = [new()
+            {
+                GroupId = Group,
+                Topics = topics,
+                MemberId = claim.Id == "" ? null : claim.Id,
+                MemberEpoch = claim.Epoch,
+            }],
             RequireStable = OneIn(2),
         }, version);
     }
@@ -112,17 +126,24 @@ internal sealed partial class KafkaConversation
                 new() { GroupIds = [Group], IncludeAuthorizedOperations = withRights })),
             (3, () => AskAsync(coordinator, Apis.ListGroups, new()
             {
-                StatesFilter = Any<string[]>([], [], ["Stable"], ["empty", "PREPARINGREBALANCE", "Reconciling"], ["odd"]),
+                StatesFilter =
+                    Any<string[]>([], [], ["Stable"], ["empty", "PREPARINGREBALANCE", "Reconciling"], ["odd"]),
                 TypesFilter = Any<string[]>([], [], ["classic"], ["Consumer"], ["odd"]),
             }, look: response => response.Groups = Array.FindAll(response.Groups, one => IsOwn(one.GroupId)))),
             (2, () => AskAsync(coordinator, Apis.DeleteGroups, new() { Groups = OneIn(6) ? [Group, Group] : [Group] })),
-            (1, () => AskAsync(Home, Apis.FindCoordinator,
-                new() { Key = Group, Keys = Any<string[]>([Group], [Group, Group], []), KeyType = Any<sbyte>(0, 0, 9) })));
+            (Serves(Apis.ConsumerGroupHeartbeat) ? 1 : 0, ValidateGroupConfigAsync),
+            (1, () => AskAsync(Home, Apis.FindCoordinator, new()
+            {
+                Key = Group,
+                Keys = Any<string[]>([Group], [Group, Group], []),
+                KeyType = Any<sbyte>(0, 0, 9),
+            })));
     }
 
     private async Task<DescribedGroup?> DescribeGroupAsync() =>
         !(await Links.ToAsync(_coordinators[Group])).Serves(Apis.DescribeGroups) ? null
-        : (await Links.SendAsync(_coordinators[Group], Apis.DescribeGroups, new() { Groups = [Group] })).Groups.FirstOrDefault();
+        : (await Links.SendAsync(_coordinators[Group], Apis.DescribeGroups, new() { Groups = [Group] }))
+            .Groups.FirstOrDefault();
 
     private async Task RemoveGroupAsync()
     {
@@ -133,7 +154,8 @@ internal sealed partial class KafkaConversation
         else await Links.UntilAsync(Apis.DeleteGroups, "the group is gone", async () =>
         {
             var described = _members.Count > 0 ? (await DescribeGroupAsync())?.Members : null;
-            foreach (var id in _memberIds.Union(described?.Select(member => member.MemberId) ?? []))
+            foreach (var id in _memberIds.Append(MessageView.MadeUpMember)
+                .Union(described?.Select(member => member.MemberId) ?? []))
                 await Links.SendAsync(coordinator, Apis.LeaveGroup,
                     new() { GroupId = Group, MemberId = id, Members = [new() { MemberId = id }] });
             return (await Links.SendAsync(coordinator, Apis.DeleteGroups, new() { Groups = [Group] })).Results
@@ -154,7 +176,14 @@ internal sealed partial class KafkaConversation
 
         public string Client { get; set; } = "";
 
-        public int Epoch { get; set; } = -1;
+        public int Epoch
+        {
+            get;
+            set =>
+                (FormerEpoch, field) = (value == field ? FormerEpoch : Math.Min(value, field) > 0 ? field : 0, value);
+        } = -1;
+
+        public int FormerEpoch { get; private set; }
 
         public string[] Topics { get; set; } = ["a"];
 

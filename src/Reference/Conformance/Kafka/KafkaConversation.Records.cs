@@ -18,9 +18,11 @@ internal sealed partial class KafkaConversation
     {
         var (topic, partitions, leader) = await PartitionsAsync();
         var version = Version(Apis.Produce);
-        var batch = version < 3 ? OldMessageSet((byte)(version / 2)) : Batch(Any(1, 2, 3), null, isTransactional: false);
-        if (_theme == Theme.Records && version >= 3 && OneIn(4)) batch = Spoil(batch);
-        var request = ProduceOf(topic, partitions, batch);
+        var isSpoilt = _theme == Theme.Records && version >= 3 && Slips(5);
+        var codec = _theme == Theme.Records && OneIn(3) ? (Compression)Any(1, 2, 3, 4) : Compression.None;
+        if (codec == Compression.Zstd && version < 7 && !Slips(1)) codec = Compression.Gzip;
+        var batch = version < 3 ? OldMessageSet((byte)(version / 2)) : Batch(Any(1, 2, 3), codec);
+        var request = ProduceOf(topic, partitions, isSpoilt ? Spoil(batch) : batch);
         request.Acks = Mostly(Any<short>(1, -1), (short)2);
         await AskAsync(leader, Apis.Produce, request, version);
     }
@@ -37,19 +39,18 @@ internal sealed partial class KafkaConversation
         }],
     };
 
-    private byte[] Batch(int count, BatchSequence? sequence, bool isTransactional)
+    private byte[] Batch(int count, Compression codec, BatchSequence? sequence = null, bool isTransactional = false)
     {
-        var isVaried = _theme == Theme.Records;
-        var codec = isVaried && OneIn(3) ? (Compression)Any(1, 2, 3, 4) : Compression.None;
         using var batch = new BatchBuilder(256);
         for (var i = 0; i < count; i++)
         {
-            var (key, value, time) = ("k"u8.ToArray(), Encoding.ASCII.GetBytes($"{Below(100)}"), _view.BaseTime + Below(9));
-            // It can't be compressed, so it exceeds a small max.message.bytes with any codec.
-            byte[] large = [.. Enumerable.Range(0, 400).Select(_ => (byte)('0' + Below(75)))];
-            if (!isVaried) batch.Add(key, value, [], time);
-            else batch.Add(OneIn(12) ? null : key, Mostly(value, null, [], large), OneIn(8) ? [new("h", null)] : [],
-                Mostly(time, -1, _view.BaseTime + TimeSpan.MillisecondsPerDay));
+            var (key, value) = ((byte[]?)[(byte)'k'], (byte[]?)Encoding.ASCII.GetBytes($"{Below(100)}"));
+            var time = _view.BaseTime + Below(9);
+            if (_theme == Theme.Records && Slips(4))
+                Any<Action>(() => key = null, () => key = null, () => value = null, () => value = [], () => time = -1,
+                    () => time = _view.BaseTime + TimeSpan.MillisecondsPerDay,
+                    () => value = [.. Enumerable.Range(0, 400).Select(_ => (byte)('0' + Below(75)))])();
+            batch.Add(key, value, _theme == Theme.Records && OneIn(8) ? [new("h", null)] : [], time);
         }
         return batch.Seal(codec, sequence, isTransactional ? RecordBatch.TransactionalBit : default).ToArray();
     }
@@ -64,9 +65,9 @@ internal sealed partial class KafkaConversation
     private byte[] Spoil(byte[] batch)
     {
         if (OneIn(2)) return Any<byte[]>([], batch[..^1], batch[..20], [.. batch, .. batch], OldMessageSet(1));
-        var (at, bits) = Any<(int, int)>((RecordBatch.CrcAt, 1), (RecordBatch.LengthAt - 1, 5), (RecordBatch.MagicAt, 1),
+        var (at, bits) = Any<(int, int)>(
+            (RecordBatch.CrcAt, 1), (RecordBatch.LengthAt - 1, 5), (RecordBatch.MagicAt, 1),
             (RecordBatch.LastOffsetDeltaAt + 3, 4), (RecordBatch.AttributesAt + 1, RecordBatch.ControlBit),
-            (RecordBatch.AttributesAt + 1, RecordBatch.TransactionalBit),
             (RecordBatch.AttributesAt + 1, RecordBatch.LogAppendTimeBit));
         batch[at] ^= (byte)bits;
         if (at != RecordBatch.CrcAt) RecordBatch.UpdateCrc(batch);
@@ -83,7 +84,22 @@ internal sealed partial class KafkaConversation
     private async Task FetchAsync()
     {
         var (topic, partitions, leader) = await PartitionsAsync();
-        await AskAsync(leader, Apis.Fetch, FetchOf(topic, partitions));
+        await AskAsync(leader, Apis.Fetch, FetchOf(topic, partitions), look: Tidy);
+    }
+
+    /// <summary>A response may list a topic several times, and aborted transactions beyond its records.</summary>
+    private static void Tidy(FetchResponse response)
+    {
+        response.Topics = [.. response.Topics.GroupBy(topic => (topic.Name, topic.TopicId), (key, parts) =>
+            new FetchTopicResult
+            {
+                Name = key.Name,
+                TopicId = key.TopicId,
+                Partitions = [.. parts.SelectMany(t => t.Partitions)],
+            })];
+        foreach (var one in response.Topics.SelectMany(topic => topic.Partitions))
+            one.AbortedTransactions = one.AbortedTransactions?
+                .Where(aborted => one.Records.Length > 0 && aborted.FirstOffset < one.LastStableOffset).ToArray();
     }
 
     /// <summary>Its limits admit one batch or all, because a server may return fewer than fit.</summary>
@@ -92,6 +108,8 @@ internal sealed partial class KafkaConversation
         var isCommitted = _theme == Theme.Transactions ? !OneIn(4) : OneIn(4);
         return new()
         {
+            MaxWaitMs = Any(0, 0, 10),
+            MinBytes = Any(0, 1, Plenty),
             MaxBytes = isCommitted ? Plenty : Mostly(Plenty, 1),
             IsolationLevel = (sbyte)(isCommitted ? 1 : 0),
             Topics = [new()
@@ -104,7 +122,7 @@ internal sealed partial class KafkaConversation
                     FetchOffset = AnyOffset(),
                     MaxBytes = isCommitted ? Plenty : Mostly(Plenty, 1),
                     CurrentLeaderEpoch = AnyLeaderEpoch(),
-                    LastFetchedEpoch = Mostly(-1, 0, 1),
+                    LastFetchedEpoch = _theme == Theme.FetchSessions ? -1 : Mostly(-1, 0, 1),
                 })],
             }],
         };
@@ -113,15 +131,21 @@ internal sealed partial class KafkaConversation
     private async Task FetchInSessionAsync()
     {
         var (topic, partitions, leader) = await PartitionsAsync();
-        if (!AreTogether) (topic, partitions, leader) = (await TopicAsync("a"), [0], Named("a").Leaders.GetValueOrDefault(0));
+        if (!AreTogether)
+            (topic, partitions, leader) = (await TopicAsync("a"), [0], Named("a").Leaders.GetValueOrDefault(0));
         var usesIds = Serves(Apis.Fetch, 13) && HasTrait(1, 2) != OneIn(20);
         var (request, (id, epoch)) = (FetchOf(topic, partitions), _session);
         (request.SessionId, request.SessionEpoch) =
             Mostly(_session, (id, epoch + 1), (id, epoch - 1), (id, 0), (id, -1), (0, 1), (MessageView.MadeUpId, 1));
-        if (OneIn(epoch > 0 ? 2 : 12)) request.Topics = [];
-        if (OneIn(6)) request.ForgottenTopics = [new() { Name = topic.Name, TopicId = topic.Id, Partitions = [Below(2)] }];
-        await AskAsync(leader, Apis.Fetch, request, usesIds ? Version(Apis.Fetch, 13) : Version(Apis.Fetch, 7, 12), answer =>
+        // A session never gets empty, because a server may then keep it or not.
+        if (OneIn(2) && request.SessionEpoch > 0) request.Topics = [];
+        else if (OneIn(3) && partitions is [0 or 1])
+            request.ForgottenTopics =
+                [new() { Name = topic.Name, TopicId = topic.Id, Partitions = [1 - partitions[0]] }];
+        var version = usesIds ? Version(Apis.Fetch, from: 13) : Version(Apis.Fetch, from: 7, to: 12);
+        await AskAsync(leader, Apis.Fetch, request, version, answer =>
         {
+            Tidy(answer);
             if (answer.Error == ErrorCode.FetchSessionIdNotFound && request.SessionId == id) _session = default;
             if (answer.Error != ErrorCode.None || answer.SessionId == 0) return;
             _session = (answer.SessionId, request.SessionEpoch + 1);
@@ -141,6 +165,7 @@ internal sealed partial class KafkaConversation
         var (version, time) = (Version(Apis.ListOffsets), _view.BaseTime + Below(10));
         // Version 0 looks at the times of files.
         var wanted = version == 0 ? Any(-1, -2) : Any(-1, -1, -2, -3, time, time, Any(0, -4, -5, -6, -7));
+        if (wanted < -2 && !Slips(1)) wanted = time;
         await AskAsync(leader, Apis.ListOffsets, new()
         {
             IsolationLevel = Any<sbyte>(0, 1),
@@ -149,7 +174,12 @@ internal sealed partial class KafkaConversation
             {
                 Name = topic.Name,
                 Partitions = [.. Mostly(partitions, [[partitions[0], partitions[0]]]).Select(index =>
-                    new ListOffsetsPartition { Index = index, Timestamp = wanted, CurrentLeaderEpoch = AnyLeaderEpoch() })],
+                    new ListOffsetsPartition
+                    {
+                        Index = index,
+                        Timestamp = wanted,
+                        CurrentLeaderEpoch = AnyLeaderEpoch(),
+                    })],
             }],
         }, version, response =>
         {

@@ -34,41 +34,52 @@ internal sealed partial class KafkaConversation
         return topic;
     }
 
-    private Task<Topic> AnyTopicAsync() => TopicAsync(_theme == Theme.Topics
-        ? Mostly(Any("a", "a", "a", "new"), "missing", "no name")
-        : Mostly("a", "b", "missing"));
+    private async Task<Topic> AnyTopicAsync()
+    {
+        var topic = await TopicAsync(_theme == Theme.Topics
+            ? Mostly(Any("a", "a", "b", "b", "new"), "missing", "no name")
+            : Mostly("a", "b", "missing"));
+        HasSlipped |= topic.Leaders.Count == 0;
+        return topic;
+    }
 
     /// <summary>Draws partitions of one topic that have the same leader, or don't exist.</summary>
     private async Task<(Topic Topic, int[] Partitions, int Leader)> PartitionsAsync()
     {
         var topic = await AnyTopicAsync();
-        var some = Mostly<int[]>(Any<int[]>([0], [0], [0], [0], [1], [0, 1]), [MissingPartition], [0, MissingPartition], [-1]);
+        var some =
+            Mostly<int[]>(Any<int[]>([0], [0], [0], [0], [1], [0, 1]), [MissingPartition], [0, MissingPartition], [-1]);
+        HasSlipped |= !topic.Leaders.ContainsKey(some[0]);
         return (topic, AreTogether ? some : some[..1], topic.Leaders.GetValueOrDefault(some[0], Home));
     }
 
-    private Task ManageTopicsAsync() => OneOfAsync((5, CreateTopicsAsync), (2, DeleteTopicsAsync), (3, AddPartitionsAsync),
+    private Task ManageTopicsAsync() => OneOfAsync(
+        (5, CreateTopicsAsync), (1, DeleteTopicsAsync), (3, AddPartitionsAsync),
         (3, MetadataAsync), (2, DescribePartitionsAsync), (5, AlterConfigsAsync), (4, DescribeConfigsAsync),
         (3, ReassignAsync));
 
-    private static ReplicaAssignment Placed(int index, params int[] brokers) => new() { Index = index, BrokerIds = brokers };
+    private static ReplicaAssignment Placed(int index, params int[] brokers) =>
+        new() { Index = index, BrokerIds = brokers };
 
-    private int[] AnyReplicas() => Any<int[]>([Home], [Home], [Home], [Home, Home], [MessageView.MadeUpId], [-1], []);
+    private int[] AnyReplicas() => Slips(3) ? Any<int[]>([Home, Home], [MessageView.MadeUpId], [-1], []) : [Home];
 
     private Task CreateTopicsAsync()
     {
         var longest = new string('x', 249 - Run.Prefix.Length);
-        var topic = Named(Any("a", "new", "new", "c.d", "c_d", Any("no name", "é", longest, longest + "x")));
+        var topic = Named(Slips(4) ? Any("c.d", "c_d", Any("no name", "é", longest + "x")) : Any("a", "new", longest));
+        HasSlipped |= topic.Leaders.Count > 0;
         var isPlaced = OneIn(3);
         var wanted = new CreatableTopic
         {
             Name = topic.Name,
             PartitionCount = Mostly(isPlaced ? -1 : Any(1, 2), -1, 0, -2, 1),
             ReplicationFactor = Mostly<short>(isPlaced ? (short)-1 : (short)1, 0, -2, 1, short.MaxValue),
-            Assignments = isPlaced ? [Placed(Any(0, 0, 0, 1, 2, -1), AnyReplicas()), Placed(1, Home)] : [],
-            Configs = OneIn(2) ? [Setting(isValid: !OneIn(3))] : [],
+            Assignments = isPlaced ? [Placed(Slips(4) ? Any(1, 2, -1) : 0, AnyReplicas()), Placed(1, Home)] : [],
+            Configs = OneIn(2) ? [Setting(isValid: !Slips(3))] : [],
         };
         topic.MayExist |= Serves(Apis.CreateTopics);
-        return CreateAsync(Mostly<CreatableTopic[]>([wanted], [wanted, wanted], []), validateOnly: OneIn(6));
+        return CreateAsync(Mostly<CreatableTopic[]>([wanted], [wanted, wanted], []),
+            validateOnly: OneIn(6) || wanted.Assignments is [{ BrokerIds: [MessageView.MadeUpId] }, ..]);
     }
 
     private async Task CreateAsync(CreatableTopic[] topics, bool validateOnly = false)
@@ -108,11 +119,16 @@ internal sealed partial class KafkaConversation
         var wanted = new CreatePartitionsTopic
         {
             Name = topic.Name,
-            Count = topic.Leaders.Count + Any(1, 1, 1, 2, 0, -1),
-            Assignments = OneIn(2) ? null : Mostly<NewPartitionAssignment[]>([new() { BrokerIds = AnyReplicas() }], [[]]),
+            Count = topic.Leaders.Count + (Slips(3) ? Any(2, 0, -1) : 1),
+            Assignments = OneIn(2) && !AreTogether ? null
+                : Mostly<NewPartitionAssignment[]>([new() { BrokerIds = AnyReplicas() }], [[]]),
         };
-        var response = await AskAsync(Links.Controller, Apis.CreatePartitions,
-            new() { Topics = OneIn(12) ? [wanted, wanted] : [wanted], TimeoutMs = TimeoutMs, ValidateOnly = validateOnly });
+        var response = await AskAsync(Links.Controller, Apis.CreatePartitions, new()
+        {
+            Topics = Slips(12) ? [wanted, wanted] : [wanted],
+            TimeoutMs = TimeoutMs,
+            ValidateOnly = validateOnly,
+        });
         if (!validateOnly && response.Results is [{ Error: ErrorCode.None }]) await SettleAsync(topic, wanted.Count);
     }
 
@@ -124,7 +140,8 @@ internal sealed partial class KafkaConversation
         var byId = OneIn(3) && version >= 10;
         await AskAsync(Home, Apis.Metadata, new()
         {
-            Topics = [.. topics.Select(t => new MetadataTopicName { Name = byId ? null! : t.Name, TopicId = byId ? t.Id : default })],
+            Topics = [.. topics.Select(t =>
+                new MetadataTopicName { Name = byId ? null! : t.Name, TopicId = byId ? t.Id : default })],
             AllowAutoTopicCreation = false,
             IncludeTopicAuthorizedOperations = OneIn(3),
         }, version);
@@ -142,14 +159,16 @@ internal sealed partial class KafkaConversation
     {
         var (topic, partitions, leader) = await PartitionsAsync();
         TopicPartitions[] named = [new() { Name = topic.Name, Partitions = partitions }];
-        var replicas = Any<int[]?>(null, [leader], [leader, leader], [MessageView.MadeUpId], []);
+        var replicas = Slips(2) ? Any<int[]?>(null, [leader, leader], [MessageView.MadeUpId], []) : [leader];
         await OneOfAsync(
-            (2, () => AskAsync(Links.Controller, Apis.ElectLeaders, new() { ElectionType = Any<sbyte>(0, 1), Topics = named })),
+            (2, () => AskAsync(Links.Controller, Apis.ElectLeaders,
+                new() { ElectionType = Any<sbyte>(0, 1), Topics = named })),
             (1, () => AskAsync(Links.Controller, Apis.ListPartitionReassignments, new() { Topics = named })),
             (3, () => AskAsync(Links.Controller, Apis.AlterPartitionReassignments, new()
             {
-                AllowReplicationFactorChange = !OneIn(3),
-                Topics = [new() { Name = topic.Name, Partitions = [new() { Index = partitions[0], Replicas = replicas }] }],
+                AllowReplicationFactorChange = !Slips(3),
+                Topics =
+                    [new() { Name = topic.Name, Partitions = [new() { Index = partitions[0], Replicas = replicas }] }],
             })));
     }
 
@@ -159,8 +178,11 @@ internal sealed partial class KafkaConversation
         foreach (var broker in Links.Brokers)
             await Links.UntilAsync(Apis.Metadata, "it shows the topic's change", async () =>
             {
-                var seen = (await Links.SendAsync(broker.NodeId, Apis.Metadata,
-                    new() { Topics = [new() { Name = topic.Name }], AllowAutoTopicCreation = !Serves(Apis.CreateTopics) }))
+                var seen = (await Links.SendAsync(broker.NodeId, Apis.Metadata, new()
+                {
+                    Topics = [new() { Name = topic.Name }],
+                    AllowAutoTopicCreation = !Serves(Apis.CreateTopics),
+                }))
                     .Topics.FirstOrDefault() ?? new();
                 topic.Leaders = seen.Partitions.DistinctBy(p => p.Index).ToDictionary(p => p.Index, p => p.LeaderId);
                 if (seen.TopicId != default && Serves(Apis.Metadata, 10)) _view.Learn("topic", topic.Id = seen.TopicId);
@@ -182,7 +204,8 @@ internal sealed partial class KafkaConversation
         string[] names = [.. _topics.Values.Where(topic => topic.MayExist).Select(topic => topic.Name)];
         if (names.Length == 0) return;
         HasLeftovers |= !(await Links.ToAsync(Links.Controller)).Serves(Apis.DeleteTopics)
-            || (await Links.SendAsync(Links.Controller, Apis.DeleteTopics, new() { Names = names, TimeoutMs = TimeoutMs }))
+            || (await Links.SendAsync(Links.Controller, Apis.DeleteTopics,
+                new() { Names = names, TimeoutMs = TimeoutMs }))
                 .Topics.Any(topic => topic.Error
                     is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException));
     }

@@ -32,7 +32,8 @@ internal sealed partial class KafkaConversation
         if (!Serves(Apis.InitProducerId)) throw new NotServed();
         var id = _theme == Theme.Idempotence ? null : $"{Run.Prefix}tx{number / 2}";
         var producer = _producers[number] = new(id, id is null ? Home : await CoordinatorAsync(id, type: 1));
-        await PrepareAsync(number, () => InitAsync(producer, (-1, -1), TimesOut && number == 0 ? ShortTransactionMs : LongTransactionMs));
+        await PrepareAsync(number, () =>
+            InitAsync(producer, (-1, -1), TimesOut && number == 0 ? ShortTransactionMs : LongTransactionMs));
         return producer;
     }
 
@@ -44,7 +45,8 @@ internal sealed partial class KafkaConversation
     {
         var producer = await ProducerAsync();
         if (producer.TransactionalId is null && !OneIn(3)) producer.Begin(producer.Id, (short)(producer.Epoch + 1));
-        else await InitAsync(producer, Mostly(Any(ClaimOf(producer), (-1L, (short)-1)), (producer.Id, (short)-1), (-1L, (short)0)),
+        else await InitAsync(producer,
+            Mostly(Any(ClaimOf(producer), (-1L, (short)-1)), (producer.Id, (short)-1), (-1L, (short)0)),
             Mostly(LongTransactionMs, 0, -1, int.MaxValue));
     }
 
@@ -61,6 +63,7 @@ internal sealed partial class KafkaConversation
                 ProducerEpoch = old.Epoch,
             }, version);
             if (granted.Error == ErrorCode.None) producer.Begin(granted.ProducerId, granted.ProducerEpoch);
+            else await LookAfterRefusalAsync(producer);
         });
     }
 
@@ -68,19 +71,23 @@ internal sealed partial class KafkaConversation
     {
         var (producer, (topic, partitions, leader)) = (await ProducerAsync(), await PartitionsAsync());
         var (partition, claim, count) = ($"{topic.Name}-{partitions[0]}", ClaimOf(producer), Any(1, 1, 2));
-        var (isTransactional, raisesEpochs) = (producer.TransactionalId is not null && !OneIn(20), RaisesEpochs());
+        var (isTransactional, raisesEpochs) = (producer.TransactionalId is not null && !Slips(20), RaisesEpochs());
         var next = producer.Sequences.GetValueOrDefault(partition);
-        var sequence = OneIn(isTransactional ? 12 : 5) ? Any(0, next + 1, next - 1, int.MaxValue) : next;
-        var request = ProduceOf(topic, partitions[..1], Batch(count, new(claim.Id, claim.Epoch, sequence), isTransactional));
-        request.TransactionalId = isTransactional ? producer.TransactionalId : null;
+        var sequence = Slips(isTransactional ? 16 : 5) ? Any(0, next + 1, next - 1, int.MaxValue) : next;
+        var request = ProduceOf(topic, partitions[..1],
+            Batch(count, default, new(claim.Id, claim.Epoch, sequence), isTransactional));
+        request.TransactionalId = isTransactional && !Slips(30) ? producer.TransactionalId : null;
         var version = raisesEpochs ? Version(Apis.Produce, 12) : Version(Apis.Produce, 3, 11);
-        if (isTransactional && !raisesEpochs && !OneIn(8) && producer.Added.Add(partition))
-            await AddAsync(producer, (producer.Id, producer.Epoch), topic, partitions[..1], Version(Apis.AddPartitionsToTxn, to: 3));
+        if (isTransactional && !raisesEpochs && !Slips(8) && producer.Added.Add(partition))
+            await AddAsync(producer, (producer.Id, producer.Epoch), topic, partitions[..1],
+                Version(Apis.AddPartitionsToTxn, to: 3));
         await RepeatablyAsync(async () =>
         {
-            if ((await AskAsync(leader, Apis.Produce, request, version)).Topics is [{ Partitions: [{ Error: ErrorCode.None }] }]
-                && claim == (producer.Id, producer.Epoch) && producer.Sequences.GetValueOrDefault(partition) == next
-                && sequence >= next)
+            var written = await AskAsync(leader, Apis.Produce, request, version);
+            if (written.Topics is not [{ Partitions: [{ Error: ErrorCode.None }] }])
+                await LookAfterRefusalAsync(producer);
+            else if (claim == (producer.Id, producer.Epoch)
+                && sequence >= producer.Sequences.GetValueOrDefault(partition))
                 producer.Sequences[partition] = (sequence + count) & int.MaxValue;
         });
     }
@@ -113,7 +120,8 @@ internal sealed partial class KafkaConversation
 
     private async Task CommitInTransactionAsync()
     {
-        var (producer, (topic, partitions, _), coordinator) = (await ProducerAsync(), await PartitionsAsync(), await GroupAsync());
+        var (producer, (topic, partitions, _), coordinator) =
+            (await ProducerAsync(), await PartitionsAsync(), await GroupAsync());
         var (claim, member, raisesEpochs) = (ClaimOf(producer), Committer(), RaisesEpochs());
         var version = raisesEpochs ? Version(Apis.TxnOffsetCommit, 5) : Version(Apis.TxnOffsetCommit, to: 4);
         var request = new TxnOffsetCommitRequest
@@ -132,7 +140,7 @@ internal sealed partial class KafkaConversation
                     new TxnOffsetCommitPartition { Index = index, Offset = Below(100), Metadata = AnyMetadata() })],
             }],
         };
-        if (!raisesEpochs && !OneIn(8) && producer.Added.Add(Group))
+        if (!raisesEpochs && !Slips(8) && producer.Added.Add(Group))
             await AskAsync(producer.Coordinator, Apis.AddOffsetsToTxn, new()
             {
                 TransactionalId = request.TransactionalId,
@@ -151,19 +159,29 @@ internal sealed partial class KafkaConversation
         await RepeatablyAsync(async () =>
         {
             var ended = await AskAsync(producer.Coordinator, Apis.EndTxn,
-                new() { TransactionalId = id, ProducerId = claim.Id, ProducerEpoch = claim.Epoch, Committed = commits }, version);
+                new() { TransactionalId = id, ProducerId = claim.Id, ProducerEpoch = claim.Epoch, Committed = commits },
+                version);
             if (ended.Error != ErrorCode.None) return;
             producer.Added.Clear();
             if (ended.ProducerEpoch > producer.Epoch) producer.Begin(ended.ProducerId, ended.ProducerEpoch);
         });
     }
 
+    /// <summary>Shows at once if a refusal has changed the transaction, and not through some later offset.</summary>
+    private async Task LookAfterRefusalAsync(Producer producer)
+    {
+        if (producer.TransactionalId is { } id && Serves(Apis.DescribeTransactions)) await DescribeTransactionAsync(id);
+    }
+
+    private async Task DescribeTransactionAsync(string id) => await AskAsync(await CoordinatorAsync(id, type: 1),
+        Apis.DescribeTransactions, new() { TransactionalIds = [id] },
+        look: all => Array.ForEach(all.Transactions, Tidy));
+
     private async Task DescribeTransactionsAsync()
     {
         var producer = await ProducerAsync();
         var id = Mostly(producer.TransactionalId!, $"{Run.Prefix}missing");
-        if (!OneIn(3))
-            await AskAsync(await CoordinatorAsync(id, type: 1), Apis.DescribeTransactions, new() { TransactionalIds = [id] });
+        if (!OneIn(3)) await DescribeTransactionAsync(id);
         else
             await AskAsync(producer.Coordinator, Apis.ListTransactions, new()
             {
@@ -171,13 +189,22 @@ internal sealed partial class KafkaConversation
                 ProducerIdFilters = [ClaimOf(producer).Id],
                 DurationFilter = Any(-1, -1, TimeSpan.MillisecondsPerDay),
                 TransactionalIdPattern = Any(null, "", $"{Run.Prefix}tx.", Run.Prefix, "("),
-            }, look: response => response.Transactions = Array.FindAll(response.Transactions, one => IsOwn(one.TransactionalId)));
+            }, look: response =>
+                response.Transactions = Array.FindAll(response.Transactions, one => IsOwn(one.TransactionalId)));
+    }
+
+    /// <summary>A group's partition of the offsets topic depends on the run's prefix.</summary>
+    private void Tidy(DescribedTransaction transaction)
+    {
+        if (transaction.State != "Ongoing") transaction.StartTimeMs = -1;
+        foreach (var topic in transaction.Topics.Where(one => !IsOwn(one.Name))) topic.Partitions = [];
     }
 
     private async Task DescribeProducersAsync()
     {
         var (topic, partitions, leader) = await PartitionsAsync();
-        await AskAsync(leader, Apis.DescribeProducers, new() { Topics = [new() { Name = topic.Name, Partitions = partitions }] });
+        await AskAsync(leader, Apis.DescribeProducers,
+            new() { Topics = [new() { Name = topic.Name, Partitions = partitions }] });
     }
 
     /// <summary>Waits for markers. A transaction with the short timeout ends here too, or it would race the next step.

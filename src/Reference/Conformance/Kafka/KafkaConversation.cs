@@ -4,6 +4,12 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Conformance.Kafka;
 
+internal enum Theme
+{
+    Records, Transactions, ClassicGroup, Topics, Idempotence, ConsumerGroup, FetchSessions, TransactionalOffsets,
+    MixedGroup,
+}
+
 /// <summary>Plays Kafka's producers, consumers and admin clients. They mostly do what is right, so that they get far,
 /// and sometimes send what is stale, repeated or wrong.</summary>
 internal sealed partial class KafkaConversation(Run run, Survey survey) : Conversation(run)
@@ -19,12 +25,6 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
     private readonly Dictionary<string, int> _coordinators = [];
     private readonly List<Func<Task>> _earlier = [];
 
-    private enum Theme
-    {
-        Records, Transactions, ClassicGroup, Topics, Idempotence, ConsumerGroup, FetchSessions, TransactionalOffsets,
-        MixedGroup,
-    }
-
     private BrokerLinks Links { get; set; } = new(run.Server, run.Stop);
 
     protected override async Task StepAsync()
@@ -34,6 +34,7 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
         {
             await OneOfAsync(_theme switch
             {
+                _ when FallsSilent => [(1, FallSilentAsync)],
                 Theme.Records => [(9, ProduceAsync), (10, ReadAsync), (1, DeleteRecordsAsync), (1, AlterConfigsAsync)],
                 Theme.FetchSessions => [(5, ProduceAsync), (12, FetchInSessionAsync), (1, DeleteRecordsAsync)],
                 Theme.Idempotence =>
@@ -67,7 +68,8 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
         if (!hasBegun) return;
         using var links = Links = new(Run.Server, CancellationToken.None);
         await links.FindBrokersAsync();
-        foreach (var part in (Func<Task>[])[AbortTransactionsAsync, CloseSessionsAsync, RemoveGroupAsync, RemoveTopicsAsync])
+        Func<Task>[] parts = [AbortTransactionsAsync, CloseSessionsAsync, RemoveGroupAsync, RemoveTopicsAsync];
+        foreach (var part in parts)
         {
             try
             {

@@ -1,9 +1,127 @@
+using static Reference.Conformance.Difference;
+
 namespace Reference.Conformance.Kafka;
 
 /// <summary>The rows of spec/departures.md that a conversation can meet.</summary>
 internal static class KafkaDepartures
 {
+    private const string OutOfOrder = "OUT_OF_ORDER_SEQUENCE_NUMBER", Beat = "ConsumerGroupHeartbeat";
+
     public static readonly ImmutableArray<Departure> All =
     [
+        .. OfRecords(), .. OfTopics(), .. OfTransactions(), .. OfClassicGroups(), .. OfConsumerGroups(), .. OfErrors(),
     ];
+
+    private static Departure[] OfRecords() =>
+    [
+        new("REPL-ACK-1", "too few replicas", d => d is { Api: "Produce", Ours: "NOT_ENOUGH_REPLICAS" }),
+        new("REPL-IDEM-8", "overtaking", d => d.Api == "Produce" && d.Follows("Produce", "Sequence=", "Error=")
+            && (d.Ours == "NOT_LEADER_OR_FOLLOWER"
+                || (d is { Ours: NoError, Theirs: OutOfOrder } && d.Follows("Produce", "TransactionalId=", "Error=")))),
+        new("REPL-IDEM-2", "duplicates", d =>
+            d is { Field: "Topics.Partitions.LogAppendTimeMs", Ours: "-1", Theirs: ['t', '+', ..] }
+                && d.Sent("Sequence=")),
+        new("LOG-BATCH-1", "LogAppendTime", d => d.Our.Shows("Produce", "INVALID_TIMESTAMP")
+            && "89abc".Any(digit => d.Sent($"Attributes=0x{digit} "))),
+        new("FETCH-READ-2", "zstd", d => d is { Api: "Fetch", Ours: "UNSUPPORTED_COMPRESSION_TYPE" }),
+        new("LOG-READ-4", "largest timestamp", d => !d.IsOfError && d.Our.Shows("ListOffsets", "Timestamp=-3")
+            && (d.Follows("DeleteRecords") || d.Follows("Produce", "@-1") || d.Follows("Produce", "TransactionalId="))),
+    ];
+
+    private static Departure[] OfTopics() =>
+    [
+        new("CTRL-TOPIC-6", "older settings", d => d is { Ours: NoError, Theirs: "INVALID_CONFIG" }
+            && (d.Sent("segment.bytes") || d.Sent("message.format.version"))),
+        new("CTRL-TOPIC-6", "spelling", d => d is { Api: "CreateTopics", Field: "Topics.Configs.Value" }
+            && d.Sent($"Value={d.Theirs}}}")),
+        new("CTRL-TOPIC-2", "absent brokers", d => d is { Ours: NoError, Theirs: "INVALID_REPLICA_ASSIGNMENT" }
+            && d.Our.Shows("CreateTopics", $"[{MessageView.MadeUpId}]")),
+    ];
+
+    private static Departure[] OfTransactions() =>
+    [
+        new("REPL-TXN-3", "refused batches", d => d.Api == "Produce" && IsUnverified(d.Theirs)
+            && (d.Ours is OutOfOrder or "INVALID_RECORD" || (d.Ours == NoError && IsDuplicate(d)))),
+        new("REPL-TXN-3", "refused batches", d => d is { Api: "DescribeTransactions", Before: [.., var last] }
+            && (last.Shows("Produce", OutOfOrder) || last.Shows("Produce", "INVALID_RECORD")), ChangesState: true),
+        new("TXN-INIT-2", "zombies", d => d.Our.Shows("DescribeTransactions", "Ongoing")
+            && d.Before is [.., var last] && last.Shows("InitProducerId", "Error="), ChangesState: true),
+        new("TXN-INIT-2", "zombies", d =>
+            d is { Api: "InitProducerId", Ours: "PRODUCER_FENCED" or "INVALID_PRODUCER_EPOCH", Theirs: NoError }
+            && (d.Follows("Produce") || d.Follows("AddPartitionsToTxn") || d.Follows("TxnOffsetCommit"))),
+        new("TXN-END-2", "mixed versions", d => d is { Ours: "PRODUCER_FENCED", Theirs: NoError or "INVALID_TXN_STATE" }
+            && d.Sent("EndTxn v5") && d.Before.Any(one => one is { Api: "EndTxn" } && !one.Shows("EndTxn", " v5 "))),
+        new("TXN-OFFSETS-3", "overwritten offsets", d => d is { Ours: NoError, Theirs: "UNSTABLE_OFFSET_COMMIT" }
+            && d.Follows("TxnOffsetCommit") && (d.Follows("OffsetCommit") || d.Follows("TxnOffsetCommit", "tx1"))),
+    ];
+
+    private static Departure[] OfClassicGroups() =>
+    [
+        new("GROUP-STATIC-1", "static members", d => d.Api == "JoinGroup" && d.Sent("GroupInstanceId=")
+            && !d.Sent(" MemberId=") && d.Follows("SyncGroup") && (d.Field is "Leader" or "Members" && !d.Sent(" v9 ")
+                || d.Sent("missing") || d.Follows("JoinGroup", "GroupInstanceId=", "missing")), ChangesState: true),
+        new("GROUP-DESCRIBE-1", "describing", d => d.Api == "DescribeGroups"
+            && d is { Field: "Groups.Members.Assignment", Ours: "\"\"" } && !d.Gave("State=Stable")
+            || d.Field == "Groups.Members.ClientId" && d.Gave("InstanceId=")),
+        new("GROUP-JOIN-5", "abandoned requests", d => d is { Our.Kind: ExchangeKind.Arrival, Their.IsWaiting: true }
+            && d.Before.Last(one => one.Kind != ExchangeKind.Arrival).Api is var cause
+            && (cause == "LeaveGroup" ? d.Our.Shows("SyncGroup", "UNKNOWN_MEMBER_ID")
+                : d.Gave("REBALANCE_IN_PROGRESS"))),
+        new("GROUP-REBALANCE-2", "first rebalance", d =>
+            d is { Api: "JoinGroup", Our.IsWaiting: true, Theirs: Answered }
+            && d.Their.Answer["Members"]?.AsArray().Count == 1 && d.Follows("JoinGroup", "MEMBER_ID_REQUIRED")),
+        new("GROUP-SYNC-1", "harmless requests", d => d.Theirs == "INCONSISTENT_GROUP_PROTOCOL"
+            && d.Our.Shows("SyncGroup", " v5 ") && !d.Sent("ProtocolType=")
+            || d is { Api: "OffsetCommit", Theirs: "UNSUPPORTED_VERSION" } && d.Follows(Beat)),
+        new("GROUP-COMMIT-2", "empty groups", d =>
+            d is { Ours: "GROUP_ID_NOT_FOUND" or "Dead", Theirs: NoError or "Empty" }
+                or { Api: "ListGroups", Ours: "null" }
+                or { Ours: "ILLEGAL_GENERATION", Theirs: "UNKNOWN_MEMBER_ID" }
+            && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE") || d.Follows("DeleteTopics"))),
+    ];
+
+    private static Departure[] OfConsumerGroups() =>
+    [
+        new("GROUP-CONSUMER-2", "lost responses", d => d is { Ours: NoError, Theirs: "UNRELEASED_INSTANCE_ID" }),
+        new("GROUP-CONSUMER-5", "former epochs", d => d is { Ours: "FENCED_MEMBER_EPOCH", Theirs: NoError }
+            && d.Before.Count(one => one.Shows(Beat, $"{SentField(d, "MemberId")} MemberEpoch=0")) > 1),
+        new("GROUP-CONSUMER-7", "last member", d => d.Field == "Groups.AssignmentEpoch" && d.Gave("GroupState=Empty")),
+        new("GROUP-CONSUMER-10", "classic commits", d =>
+            d is { Api: "OffsetCommit", Ours: "ILLEGAL_GENERATION", Theirs: NoError } && IsMixed(d)),
+        new("GROUP-MIGRATE-2", "classic members", d => IsMixed(d) && (d.Api, d.Ours, d.Theirs)
+            is ("SyncGroup", NoError, "REBALANCE_IN_PROGRESS" or "INCONSISTENT_GROUP_PROTOCOL")
+            or ("Heartbeat", "REBALANCE_IN_PROGRESS", NoError)),
+        new("GROUP-MIGRATE-4", "small changes", d => "012".Any(n => ((string[])["JoinGroup", Beat]).All(api =>
+            d.Before.Append(d.Our).Any(one => one.MayHaveChanged && one.Shows(api, $"InstanceId=static{n}")))),
+            ChangesState: true),
+    ];
+
+    private static Departure[] OfErrors() =>
+    [
+        new("GROUP-FENCE-1", "internal errors", d => d.Theirs == "UNKNOWN_SERVER_ERROR" && (d.Api, d.Ours)
+            is ("IncrementalAlterConfigs", "INVALID_REQUEST") or ("OffsetFetch", "UNKNOWN_MEMBER_ID")
+            or ("JoinGroup", "FENCED_INSTANCE_ID" or "UNKNOWN_MEMBER_ID")),
+        new("TXN-OFFSETS-1", "two faults", d => (d.Api, d.Ours, d.Theirs) switch
+        {
+            ("Produce", "INVALID_TIMESTAMP" or "MESSAGE_TOO_LARGE", "UNSUPPORTED_COMPRESSION_TYPE") => true,
+            (Beat, "FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID") => true,
+            ("TxnOffsetCommit", var ours, "UNKNOWN_TOPIC_OR_PARTITION") => IsUnverified(ours) && d.Sent("Index=9999"),
+            ("TxnOffsetCommit", not NoError and var ours, var theirs) => !IsUnverified(ours) && IsUnverified(theirs),
+            _ => false,
+        }),
+        new("TXN-VERIFY-1", "verifying", d => d.Sent("VerifyOnly=true")
+            && d.Their.Shows("AddPartitionsToTxn", "UNKNOWN_TOPIC_OR_PARTITION")),
+    ];
+
+    private static bool IsUnverified(string error) =>
+        error is "INVALID_TXN_STATE" or "TRANSACTION_ABORTABLE" or "INVALID_PRODUCER_EPOCH"
+            or "INVALID_PRODUCER_ID_MAPPING";
+
+    private static bool IsDuplicate(Difference d) => d.Before.Any(one => one.MayHaveChanged
+        && one.Shows("Produce", $"{SentField(d, "ProducerId")} {SentField(d, "Epoch")} {SentField(d, "Sequence")} "));
+
+    private static bool IsMixed(Difference d) => d.Follows(Beat, "Assignment=") && d.Follows("JoinGroup");
+
+    private static string? SentField(Difference d, string name) =>
+        Array.Find(d.Our.Request.Split(' '), word => word.StartsWith($"{name}=", StringComparison.Ordinal));
 }

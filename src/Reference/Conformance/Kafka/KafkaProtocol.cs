@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Reference.Testing;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -45,7 +46,7 @@ internal sealed class KafkaProtocol : Protocol
         [ApiKey.DescribeConfigs] = "CTRL-CONFIG-4",
         [ApiKey.AlterConfigs] = "CTRL-CONFIG-1 CTRL-TOPIC-6",
         [ApiKey.IncrementalAlterConfigs] = "CTRL-CONFIG-2 CTRL-TOPIC-6",
-        [ApiKey.ElectLeaders] = "CTRL-MOVE-1",
+        [ApiKey.ElectLeaders] = "CTRL-LEAD-9",
         [ApiKey.AlterPartitionReassignments] = "CTRL-MOVE",
         [ApiKey.ListPartitionReassignments] = "CTRL-MOVE-2",
     };
@@ -55,11 +56,14 @@ internal sealed class KafkaProtocol : Protocol
         "num.partitions", "min.insync.replicas", "message.max.bytes", "compression.type", "log.cleanup.policy",
         "log.message.timestamp.type", "log.message.timestamp.before.max.ms", "log.message.timestamp.after.max.ms",
         "offset.metadata.max.bytes", "group.min.session.timeout.ms", "group.max.session.timeout.ms", "group.max.size",
-        "group.consumer.max.size", "group.consumer.migration.policy", "transaction.max.timeout.ms", "delete.topic.enable",
-        "transaction.partition.verification.enable", "max.incremental.fetch.session.cache.slots",
+        "group.consumer.max.size", "group.consumer.migration.policy", "transaction.max.timeout.ms",
+        "delete.topic.enable", "transaction.partition.verification.enable", "max.incremental.fetch.session.cache.slots",
     ];
 
     public override string Name => "kafka";
+
+    public override string[] Themes { get; } =
+        [.. Enum.GetNames<Theme>().Select(JsonNamingPolicy.KebabCaseLower.ConvertName)];
 
     public override ImmutableArray<Departure> Departures => KafkaDepartures.All;
 
@@ -84,13 +88,17 @@ internal sealed class KafkaProtocol : Protocol
             var described = await links.SendAsync(broker, Apis.DescribeConfigs,
                 new() { Resources = [new() { Type = BrokerResource, Name = $"{broker}", Keys = CopiedSettings }] });
             foreach (var setting in described.Results.SelectMany(result => result.Configs))
-                if (CopiedSettings.Contains(setting.Name) && setting.Value is [_, ..] value) survey.Settings[setting.Name] = value;
+                if (CopiedSettings.Contains(setting.Name) && setting.Value is [_, ..] value)
+                    survey.Settings[setting.Name] = value;
         }
         if (!offers.ContainsKey(nameof(ApiKey.CreateTopics)))
             await links.UntilAsync(Apis.Metadata, "it creates a topic", async () =>
             {
-                var created = await links.SendAsync(broker, Apis.Metadata, new() { Topics = [new() { Name = $"{run.Prefix}probe" }] });
-                return (survey.Settings["num.partitions"] = $"{created.Topics.Sum(topic => topic.Partitions.Length)}") != "0";
+                var created = await links.SendAsync(broker, Apis.Metadata,
+                    new() { Topics = [new() { Name = $"{run.Prefix}probe" }] });
+                var partitions = created.Topics.Sum(topic => topic.Partitions.Length);
+                survey.Settings["num.partitions"] = $"{partitions}";
+                return partitions > 0;
             });
         return survey;
     }
@@ -120,7 +128,8 @@ internal sealed class KafkaProtocol : Protocol
         { Ours: "PRODUCER_FENCED" or "INVALID_PRODUCER_ID_MAPPING", Api: not "InitProducerId" } => "TXN-FENCE-1",
         { Api: "Produce" } when difference.Sent("TransactionalId=") => "REPL-TXN-3 REPL-IDEM",
         { Api: "Produce" } when difference.Sent("Sequence=") => "REPL-IDEM REPL-TXN-2",
-        { Api: "Fetch" } when difference.Sent("SessionEpoch=") && !difference.Sent("SessionEpoch=-1") => "FETCH-SESSION",
+        { Api: "Fetch" } when difference.Sent("SessionEpoch=") && !difference.Sent("SessionEpoch=-1") =>
+            "FETCH-SESSION",
         { Field: "Topics.Partitions.LastStableOffset" } => "REPL-TXN-6",
         { Field: "Topics.Partitions.AbortedTransactions" } => "REPL-TXN-7",
         _ => Enum.TryParse<ApiKey>(difference.Api, out var key) ? Rules.GetValueOrDefault(key, "") : "",
@@ -140,7 +149,8 @@ internal sealed class KafkaProtocol : Protocol
             if (api.Key == ApiKey.Produce && theirs.Apis.Any(one => one is { Key: (short)ApiKey.Fetch, First: > 0 }))
                 first = Math.Max(first, (short)3);
             if (api.Key == ApiKey.EndTxn && Lacks("transaction.version", 2)) last = Math.Min(last, (short)4);
-            if (api.Key is ApiKey.ConsumerGroupHeartbeat or ApiKey.ConsumerGroupDescribe && Lacks("group.version", 1)) continue;
+            if (api.Key is ApiKey.ConsumerGroupHeartbeat or ApiKey.ConsumerGroupDescribe && Lacks("group.version", 1))
+                continue;
             if (first <= last) common[$"{api.Key}"] = $"{new Versions(first, last)}";
         }
         return common;

@@ -35,6 +35,14 @@ internal sealed class MessageView(string prefix)
     /// </summary>
     public long BaseTime { get; } = DateTimeOffset.UtcNow.AddMinutes(-2).ToUnixTimeMilliseconds();
 
+    /// <summary>Whether the group uses the consumer protocol, whose epochs may begin anywhere and skip numbers.
+    /// </summary>
+    public bool HasEpochs { get; set; }
+
+    /// <summary>Whether the group may change its protocol, which may begin its epochs anew. What they permit is still
+    /// compared.</summary>
+    public bool HidesEpochs { get; set; }
+
     public static string NameOf(ErrorCode error) => JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{error}");
 
     public string Request<T>(Api api, short version, T request) where T : Message, IMessage<T>, new() =>
@@ -59,6 +67,11 @@ internal sealed class MessageView(string prefix)
         ? $"{string.Join(' ', Keys.Select(key => fields[key]))} {Exchange.Text(item)}"
         : $"{item}";
 
+    /// <summary>What a request has named twice may be refused once or twice.</summary>
+    private static JsonArray List(IEnumerable<JsonNode?> items, Form form) => new([.. !form.IsResponse ? items : items
+        .DistinctBy(item => item is JsonObject one && one.ContainsKey(Exchange.Error) ? OrderOf(item) : new object())
+        .OrderBy(OrderOf, StringComparer.Ordinal)]);
+
     private JsonObject Structure(IEnumerable<Field> fields, object message, Form form)
     {
         JsonObject tree = [];
@@ -81,14 +94,15 @@ internal sealed class MessageView(string prefix)
         (_, Records records) => Batches(records.Memory.Span, form),
         (_, byte[] bytes) => Payload(field.Name, bytes),
         ("Replicas" or "Isr", int[] { Length: > 0 }) when form.IsResponse => "brokers",
-        (_, Array items) => new JsonArray([.. items.Cast<object>().Select(item => Value(field, item, form))
-            .OrderBy(item => form.IsResponse ? OrderOf(item) : "", StringComparer.Ordinal)]),
+        (_, Array items) => List(items.Cast<object>().Select(item => Value(field, item, form)), form),
         _ when field.Fields is { } fields => Structure(fields, value, form),
         (_, ErrorCode error) => NameOf(error),
         (_, bool yes) => yes ? "true" : "false",
         (_, Guid id) => id == Guid.Empty ? null : id == MadeUpTopic ? "made-up" : Learn("topic", id),
         (_, int.MinValue) => null,
         ("ProducerId" or "ProducerIdFilters", long id) => Producer(id),
+        ("MemberEpoch" or "GroupEpoch" or "AssignmentEpoch" or "GenerationId", > 0 and < MadeUpId) when HasEpochs =>
+            HidesEpochs ? "epoch" : Learn("epoch", value),
         ("SessionId", int id and not (0 or MadeUpId)) => Learn("session", id),
         ("LeaderId" or "NodeId" or "BrokerIds" or "Replicas", >= 0 and < MadeUpId) => "broker",
         ("MemberId" or "Leader", string id and not ("" or MadeUpMember)) =>
@@ -106,7 +120,8 @@ internal sealed class MessageView(string prefix)
     private string Text(string text) => text.Replace(prefix, "…", StringComparison.Ordinal) is var own
         && own.Length <= MaxText ? own : $"{own[..8]}({text.Length} long)";
 
-    private string Text(bool exists, ReadOnlySpan<byte> bytes) => exists ? Text(Encoding.Latin1.GetString(bytes)) : "null";
+    private string Text(bool exists, ReadOnlySpan<byte> bytes) =>
+        exists ? Text(Encoding.Latin1.GetString(bytes)) : "null";
 
     private string Payload(string field, byte[] bytes) =>
         field == "Metadata" && ConsumerProtocol.ReadSubscription(new([.. bytes])) is { } subscription
@@ -122,7 +137,8 @@ internal sealed class MessageView(string prefix)
         List<JsonNode> batches = [];
         try
         {
-            while (bytes.Length > RecordBatch.MagicAt && new RecordBatch(bytes).Size is var size && size <= bytes.Length)
+            while (bytes.Length > RecordBatch.MagicAt && new RecordBatch(bytes).Size is var size
+                && size <= bytes.Length)
             {
                 batches.Add(OldMessage.Begins(bytes) ? Message(bytes[..size]) : Batch(new(bytes[..size]), form));
                 bytes = bytes[size..];
@@ -147,7 +163,8 @@ internal sealed class MessageView(string prefix)
     {
         if (batch.Crc != batch.ComputeCrc()) return "wrong-checksum";
         JsonObject tree = new() { ["Offsets"] = $"{batch.BaseOffset}..{batch.LastOffset}" };
-        if (form.IsResponse) (tree["LeaderEpoch"], tree["MaxTime"]) = ($"{batch.LeaderEpoch}", Time(batch.MaxTimestamp));
+        if (form.IsResponse)
+            (tree["LeaderEpoch"], tree["MaxTime"]) = ($"{batch.LeaderEpoch}", Time(batch.MaxTimestamp));
         if (batch.Magic != RecordBatch.CurrentMagic) tree["Magic"] = $"{batch.Magic}";
         if (batch.Attributes != 0) tree["Attributes"] = $"0x{batch.Attributes:x}";
         if (batch.Count != batch.LastOffsetDelta + 1) tree["Count"] = $"{batch.Count}";

@@ -6,7 +6,7 @@ internal sealed class ZooKeeperProtocol : Protocol
 {
     public override string Name => "zookeeper";
 
-    public string[] Themes { get; } = [.. Enum.GetNames<Theme>().Select(name => name.ToLowerInvariant())];
+    public override string[] Themes { get; } = [.. Enum.GetNames<Theme>().Select(name => name.ToLowerInvariant())];
 
     public override ImmutableArray<Departure> Departures => ZooKeeperDepartures.All;
 
