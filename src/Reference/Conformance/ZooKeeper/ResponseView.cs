@@ -47,7 +47,7 @@ internal sealed class ResponseView(string prefix)
         var fields = header.Xid != xid ? new() { ["Xid"] = $"{header.Xid}" }
             : header.Error != 0 ? new() { [Exchange.Error] = $"{response.Error}" }
             : Body(call.Opcode, ref reader);
-        if (reader.Remaining > 0) fields["ExtraBytes"] = $"{reader.Remaining}";
+        if (header.Error == 0 && reader.Remaining > 0) fields["ExtraBytes"] = $"{reader.Remaining}";
         if (header.Zxid < Seen(0).Value) fields["Zxid"] = header.Zxid <= 0 ? $"{header.Zxid}" : "older than before";
         if (response.Events is not []) fields["Events"] = Of(response.Events, call.Opcode == Opcode.CloseSession);
         return fields;
@@ -75,7 +75,8 @@ internal sealed class ResponseView(string prefix)
         Opcode.GetAcl => Of(reader.Read<AclAndStat>()),
         Opcode.GetChildren or Opcode.GetEphemerals => Names(reader.Read<NamesRecord>().Names),
         Opcode.GetChildren2 => WithStat(Body(Opcode.GetChildren, ref reader), reader.Read<StatRecord>()),
-        Opcode.GetAllChildrenNumber or Opcode.AddWatch => new() { ["Number"] = $"{reader.Read<NumberRecord>().Number}" },
+        Opcode.GetAllChildrenNumber or Opcode.AddWatch =>
+            new() { ["Number"] = $"{reader.Read<NumberRecord>().Number}" },
         Opcode.WhoAmI => Names(reader.Read<IdentitiesRecord>().Identities?.Where(one => one.Scheme != "x509")
             .Select(one => one.Scheme == "ip" ? "ip" : $"{one.Scheme}:{one.Id}")),
         Opcode.Error => new() { [Exchange.Error] = $"{(ErrorCode)reader.Read<NumberRecord>().Number}" },
@@ -140,5 +141,6 @@ internal sealed class ResponseView(string prefix)
 
     private int IndexOf(long zxid) => _requests.FindIndex(request => request.Zxid >= zxid);
 
-    private string NameOf(long zxid) => zxid <= 0 ? $"{zxid}" : IndexOf(zxid) is >= 0 and var i ? $"#{i + 1}" : "future";
+    private string NameOf(long zxid) =>
+        zxid <= 0 ? $"{zxid}" : IndexOf(zxid) is >= 0 and var i ? $"#{i + 1}" : "future";
 }

@@ -87,7 +87,8 @@ internal sealed class SessionLink(Endpoint server, IConnection connection) : IDi
             var header = reader.Read<ReplyHeader>();
             if (header.Xid == SpecialXid.WatchEvent) events.Add((header, reader.Read<WatcherEvent>()));
             else response = new(header, reader.Rest().ToArray(), events);
-            return events.Count <= MaxEvents ? response is not null : throw new MalformedFrameException("endless events");
+            if (events.Count > MaxEvents) throw new MalformedFrameException("endless events");
+            return response is not null;
         });
         if (call.Opcode == Opcode.CloseSession && response is not null) HasSession = false;
         return response;

@@ -10,7 +10,8 @@ internal sealed partial class ZooKeeperConversation
     private Call[] Pipeline()
     {
         if (OneIn(4) && WithXid(Ordinary(), 7) is var repeated) return [repeated, repeated];
-        return [.. Several(Any(1, 2), Ordinary), OneIn(6) ? Any(Call.Ping, Call.Bare(Opcode.CloseSession)) : Ordinary()];
+        var first = Several(Any(1, 2), Ordinary);
+        return [.. first, OneIn(6) ? Any(Call.Ping, Call.Bare(Opcode.CloseSession)) : Ordinary()];
     }
 
     private Call Malformed() => OneOf(Truncated, Truncated, Padded, WithNull, Mismatched, OddHeader, OddHeader) with

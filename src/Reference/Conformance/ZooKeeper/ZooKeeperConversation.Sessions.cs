@@ -128,8 +128,9 @@ internal sealed partial class ZooKeeperConversation
         while (Stopwatch.GetElapsedTime(since) < 2 * timeout + Run.Server.Timeout)
         {
             await Task.Delay(PollMs, Run.Stop);
-            if (await observer.AskAsync(Call.Read(Opcode.Exists, path)) is not { Error: ErrorCode.NoNode } gone) continue;
-            _view.Count(gone.Header.Zxid, since);
+            var response = await observer.AskAsync(Call.Read(Opcode.Exists, path));
+            if (response.Error != ErrorCode.NoNode) continue;
+            _view.Count(response.Header.Zxid, since);
             return new() { ["Znode"] = Stopwatch.GetElapsedTime(since) < timeout ? "deleted early" : "deleted" };
         }
         return new() { [Exchange.Error] = "the ephemeral znode stays" };

@@ -61,7 +61,8 @@ internal sealed partial class ZooKeeperConversation
             OneOf(Create, Delete, SetData, () => Call.On(Opcode.Check, ZnodeOrRoot(), "Version", Version())));
         // A znode that a multi replaces or creates must be visible to its later operations.
         if (OneIn(4) && Znode() is var path)
-            operations = [Call.Delete(path), Call.Create(Opcode.Create, path, "", Acl(), default), .. operations.Skip(1)];
+            operations =
+                [Call.Delete(path), Call.Create(Opcode.Create, path, "", Acl(), default), .. operations.Skip(1)];
         return Call.Multi(Opcode.Multi, Array.FindAll(operations, Serves));
     }
 

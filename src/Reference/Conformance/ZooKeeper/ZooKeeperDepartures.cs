@@ -10,6 +10,9 @@ internal static class ZooKeeperDepartures
     public static readonly ImmutableArray<Departure> All =
     [
         new("COORD-WATCH-1", "zxids of events", d => d is { Field: "Events.Zxid", Theirs: "-1" }),
+        new("COORD-PATH-1", "UTF-8", d => d.Field is "Path" or "Events.Path"
+            && d.Ours.EndsWith(@"\ude00", StringComparison.Ordinal)
+            && d.Theirs.EndsWith(@"\ufffd", StringComparison.Ordinal)),
         new("COORD-WATCH-4", "checking watches", d =>
             d is { Api: "CheckWatches", Ours: "NoWatcher", Theirs: NoError } && d.Sent(Overlap)
             || d is { Api: "CheckWatches" or "RemoveWatches", Theirs: "MarshallingError" }
@@ -21,7 +24,8 @@ internal static class ZooKeeperDepartures
         new("COORD-WATCH-1", "two watches on a path", FollowsOverlap, ChangesState: true),
         new("COORD-READ-1", "exists", d => d is { Api: "Exists", Ours: "NoAuth", Theirs: NoError }),
         new("COORD-PREP-3", "create2 in a multi", d => d.Sent("Create2") && d
-            is { Field: "Results.Type", Ours: "Create2", Theirs: "Create" } or { Field: "Results.Stat", Theirs: "null" }),
+            is { Field: "Results.Type", Ours: "Create2", Theirs: "Create" }
+            or { Field: "Results.Stat", Theirs: "null" }),
         new("COORD-PREP-8", "containers", d => d is { Api: "DeleteContainer", Theirs: "BadArguments" }),
         new("COORD-ACL-5", "IPv6", d => RefusesAcl(d) && d.Sent("ip:2001:")),
         new("COORD-ACL-2", "schemes", d => RefusesAcl(d) && (d.Sent("sasl:") || d.Sent("x509:"))),
@@ -42,7 +46,7 @@ internal static class ZooKeeperDepartures
         }),
     ];
 
-    private static bool Has(Exchange exchange, string text) => exchange.Request.Contains(text, StringComparison.Ordinal);
+    private static bool Has(Exchange one, string text) => one.Request.Contains(text, StringComparison.Ordinal);
 
     private static bool Names(Exchange exchange, string path) => Has(exchange, $"{path} ") || Has(exchange, $"{path}]");
 

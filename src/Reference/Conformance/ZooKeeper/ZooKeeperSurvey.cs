@@ -26,7 +26,8 @@ internal static class ZooKeeperSurvey
         var survey = new Survey([], [], []);
         foreach (var (key, asked) in new[] { (MaxTimeout, 3_600_000), (MinTimeout, 1) })
             survey.Settings[key] = await SessionLink.UseAsync(server,
-                link => Task.FromResult($"{link.Granted?.TimeOutMs}"), SessionLink.NewSession with { TimeOutMs = asked });
+                link => Task.FromResult($"{link.Granted?.TimeOutMs}"),
+                SessionLink.NewSession with { TimeOutMs = asked });
         if (await SessionLink.UseAsync(server, link => link.AskAsync(Call.Create(path, CreateMode.Ephemeral)))
             is { Error: not ErrorCode.Ok and var refusal })
             throw new IOException($"creating {path} fails with {refusal}");
@@ -64,7 +65,8 @@ internal static class ZooKeeperSurvey
         Call.On(Opcode.GetAcl, missing), Call.SetAcl(missing, Acls.Open), Call.Bare(Opcode.WhoAmI),
         Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)),
         Call.On(Opcode.GetEphemerals, missing), Call.On(Opcode.GetAllChildrenNumber, missing),
-        Call.Multi(Opcode.Multi, Call.Delete(missing)), Call.Multi(Opcode.MultiRead, Call.Read(Opcode.GetData, missing)),
+        Call.Multi(Opcode.Multi, Call.Delete(missing)),
+        Call.Multi(Opcode.MultiRead, Call.Read(Opcode.GetData, missing)),
         Call.On(Opcode.AddWatch, missing, "Mode", 0), Call.On(Opcode.CheckWatches, missing, "Type", 1),
         Call.On(Opcode.RemoveWatches, missing, "Type", 1),
         Call.SetWatches(default, [], [], []), Call.SetWatches(default, [], [], [], [], []),
