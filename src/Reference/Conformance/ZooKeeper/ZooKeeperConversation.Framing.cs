@@ -46,7 +46,7 @@ internal sealed partial class ZooKeeperConversation
             Call.Multi(Any(Opcode.Multi, Opcode.MultiRead), write, read),
             Call.Multi(Opcode.MultiRead, write),
             Call.Multi(Any(Opcode.Multi, Opcode.MultiRead), Call.Read(Opcode.Exists, _root)),
-            Call.Create($"{_root}/b", CreateMode.PersistentWithTtl),
+            Call.Create($"{_root}/b", Offers(nameof(Opcode.CreateTtl)) ? CreateMode.PersistentWithTtl : default),
             Call.Create(Opcode.CreateTtl, $"{_root}/b", "", Acls.Open, CreateMode.Persistent));
     }
 
