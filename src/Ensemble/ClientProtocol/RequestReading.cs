@@ -16,7 +16,7 @@ public static class RequestReading
         var reader = new JuteReader(frame);
         var header = reader.Read<RequestHeader>();
         var opcode = (Opcode)header.Type;
-        xid = opcode == Opcode.Ping ? SpecialXid.Ping : header.Xid;
+        xid = header.Xid;
         try
         {
             return Body(ref reader, opcode);
