@@ -84,7 +84,8 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
             _waiting[token] = (partition, result);
             partition.WaitingDeletes.Add(this);
             var wasParked = partition.IsParked;
-            partition.Take(new DeleteRecordsReceived(token, offset, partition.Settings.Deletes));
+            var isAllowed = partition.Settings.Deletes || !partition.Settings.Compacts;
+            partition.Take(new DeleteRecordsReceived(token, offset, isAllowed));
             if (partition.IsParked && !wasParked && !partition.IsStalled) _pace.NoteJobOf(partition);
         }
     }

@@ -58,13 +58,13 @@ public static class ConfigChanges
         var values = current.Values;
         foreach (var (name, operation, value) in changes)
         {
-            if (validate is null && !TopicConfigs.Names.Contains(name))
-                return Invalid($"Unknown topic config name: {TopicConfigs.Cut(name)}.");
             if (operation == ConfigOperation.Delete)
             {
                 values = values.Remove(name);
                 continue;
             }
+            if (validate is null && !TopicConfigs.Names.Contains(name))
+                return Invalid($"Unknown topic config name: {TopicConfigs.Cut(name)}.");
             if (value is null) return Refused($"Null value not supported for : {TopicConfigs.Cut(name)}.");
             if (operation is ConfigOperation.Append or ConfigOperation.Subtract && !ListSettings.Contains(name))
                 return Invalid($"Config value {(operation == ConfigOperation.Append ? "append" : "subtract")} "

@@ -112,6 +112,7 @@ public partial class TransactionCoordinator
     private static Transaction Decided(Transaction t, bool commit, long nowMs) => t with
     {
         Phase = TransactionPhases.After(t.Phase, commit ? TransactionTrigger.Committed : TransactionTrigger.Aborted),
+        StartedMs = t.Phase == TransactionPhase.Ongoing ? t.StartedMs : nowMs,
         UpdatedMs = nowMs,
     };
 }

@@ -54,7 +54,7 @@ public sealed partial class TopicRequestWorld
                     || (c.Value is null && c.Operation != ConfigOperation.Delete))),
             (ErrorCode.InvalidConfig, changes.Any(c => c.Operation is ConfigOperation.Append or ConfigOperation.Subtract
                 ? !TopicSettingRules.Lists.Contains(c.Name)
-                : !isOfBroker && !TopicSettingRules.Names.Contains(c.Name))),
+                : !isOfBroker && c.Operation != ConfigOperation.Delete && !TopicSettingRules.Names.Contains(c.Name))),
             (ErrorCode.InvalidConfig, !isOfBroker && Number(Lags[0]) > Number(Lags[1])));
         if (error != ErrorCode.None) return;
         Require("CTRL-CONFIG", "a request changes exactly the settings that it names",

@@ -83,6 +83,14 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-2")]
+    public void With_an_epoch_for_each_transaction_an_unknown_producer_must_begin_at_0()
+    {
+        var second = new ProduceReceived(3, 1, Acks.All, Records(1, producer: 8)) { FollowsRefusal = false };
+        Assert.Equal(ReplicaError.None, ErrorOf(InTransaction(), second));
+        Assert.Equal(ReplicaError.OutOfOrderSequence, ErrorOf(InTransaction(), second with { RaisesEpoch = true }));
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-2")]
     public void A_plain_batch_cannot_interrupt_a_transaction()
     {
         var plain = new ProduceReceived(3, 1, Acks.All, new(Producer, 0, 1, 1, 0));

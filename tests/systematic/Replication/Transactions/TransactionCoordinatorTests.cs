@@ -135,7 +135,7 @@ public sealed class TransactionCoordinatorTests
         Assert.Equal((ProducerFenced, ProducerFenced), (Ask(Init(First)), Ask(Init(new(7, 1)))));
         Take(Init(new(7, 2)), Written);
         Assert.True(Markers.Marker.EndsEarlierEpoch);
-        Take(Marked(A));
+        Take(Marked(A), Written);
         Assert.Equal(new(7, 3), Replied.Producer);
     }
 
@@ -192,6 +192,27 @@ public sealed class TransactionCoordinatorTests
         Assert.Equal((ProducerFenced, null), (Ask(Add(A)), _state.Of(Id).Writing));
         Take(new IdExpiryDue(timedOut + ExpirationMs), Written);
         Assert.Empty(_state.Entries);
+    }
+
+    [Fact, Trait("Rule", "TXN-TIMEOUT-1"), Trait("Rule", "TXN-END-2")]
+    public void After_a_timeout_only_an_abort_with_EndTxn_5_gets_the_raised_epoch()
+    {
+        Take(Init(), Written, Add(A), Written, new TimeoutsDue(TimeoutMs + 1), Written, Marked(A));
+        Assert.Equal(InvalidTxnState, Ask(End(commit: true) with { RaisesEpoch = true }));
+        Assert.Equal(ProducerFenced, Ask(End(commit: false)));
+        Assert.Equal((None, new(7, 1)), (Ask(End(commit: false) with { RaisesEpoch = true }), Replied.Producer));
+
+        Take(Init(), Written);
+        Assert.Equal(ProducerFenced, Ask(End(commit: false) with { RaisesEpoch = true }));
+    }
+
+    [Fact, Trait("Rule", "TXN-TIMEOUT-1"), Trait("Rule", "TXN-INIT-2")]
+    public void After_a_timeout_InitProducerId_gets_the_raised_epoch_and_sets_a_new_timeout()
+    {
+        Take(Init(), Written, Add(A), Written, new TimeoutsDue(TimeoutMs + 1), Written, Marked(A));
+        Take(Init(First) with { TimeoutMs = 50 }, Written);
+        Assert.Equal((new(7, 1), Empty, 50), (Replied.Producer, Stored!.Phase, Stored.TimeoutMs));
+        Assert.Equal(ProducerFenced, Ask(End(commit: false) with { RaisesEpoch = true }));
     }
 
     [Fact, Trait("Rule", "TXN-TIMEOUT-1")]
