@@ -8,15 +8,19 @@ namespace Reference.Conformance;
 /// only timing. One counts if it comes again with pauses between the requests, and again with longer ones.</remarks>
 internal sealed class Comparison(ServerPair pair, int parallel)
 {
-    private const int LongestForPairs = 6;
+    private const int LongestForPairs = 6, Guesses = 2;
 
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(15), Slowest = TimeSpan.FromMilliseconds(150);
 
     private readonly ConcurrentDictionary<string, Case> _shortest = [], _departures = [];
+    private readonly ConcurrentDictionary<string, bool> _begun = [];
+    private readonly ConcurrentBag<Case> _last = [];
     private int _conversations, _answers, _unrepeated;
 
     /// <summary>Gets the other server's transcripts, if they are wanted.</summary>
     public Recording? Recording { get; init; }
+
+    public bool Shrinks { get; init; }
 
     public int Conversations => _conversations;
 
@@ -31,6 +35,11 @@ internal sealed class Comparison(ServerPair pair, int parallel)
     public List<Case> Differences =>
         [.. _shortest.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
 
+    /// <summary>The requests that got no answer when the server went down. One of them may be the cause.</summary>
+    public List<Case> LastRequests => _last.Where(one => !one.Difference.IsOfPreparation).ToList() is [_, ..] sent
+        ? [.. sent.OrderBy(one => one.Difference.Requests).DistinctBy(one => one.Difference.Their.Request)]
+        : [.. _last.Take(1)];
+
     public List<Case> Departures =>
         [.. _departures.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
 
@@ -42,7 +51,12 @@ internal sealed class Comparison(ServerPair pair, int parallel)
             {
                 trial = await TryAsync(script, Slow, stop);
                 if (suspects.Exists(one => trial.Like(one) is null)) Interlocked.Increment(ref _unrepeated);
-                foreach (var one in trial.Unexplained) Keep(one);
+                foreach (var one in trial.Unexplained.Where(IsShortest).ToList())
+                {
+                    Keep(one);
+                    // The server may not live until the search has ended.
+                    if (_begun.TryAdd(one.Difference.Signature, true)) Keep(await ShrinkAsync(one, Guesses, stop));
+                }
             }
             foreach (var one in trial.Cases)
                 if (one.Departure is { } known)
@@ -57,14 +71,14 @@ internal sealed class Comparison(ServerPair pair, int parallel)
     public Task ConfirmAsync(Action advance, CancellationToken enough, CancellationToken stop) =>
         EachAsync(Differences.OrderBy(one => one.Difference.Field == ""), advance, async found =>
         {
-            var shrunk = pair.Recording is null ? await ShrinkAsync(found, enough) : found;
+            var shrunk = await ShrinkAsync(found, int.MaxValue, enough);
             foreach (var one in new[] { shrunk, found }.Distinct())
             {
                 if (IsDown || (await TryAsync(one.Script, Slowest, stop)).Like(one) is not { } again) continue;
                 _shortest[found.Difference.Signature] = again;
                 return;
             }
-            if (IsDown || found.Difference.Their.IsLost) return;
+            if (IsDown || found.Difference.Their.IsBroken) return;
             _shortest.TryRemove(found.Difference.Signature, out _);
             Interlocked.Increment(ref _unrepeated);
         }, stop);
@@ -79,15 +93,17 @@ internal sealed class Comparison(ServerPair pair, int parallel)
 
     private void Keep(Case one) => _shortest.AddOrUpdate(one.Difference.Signature, one, (_, old) => Shorter(old, one));
 
-    private async Task<Case> ShrinkAsync(Case best, CancellationToken enough)
+    private async Task<Case> ShrinkAsync(Case best, int trials, CancellationToken enough)
     {
+        if (!Shrinks) return best;
         try
         {
             HashSet<string> tried = [$"{best.Script}"];
             // Most cases need nothing before their last step, or only what the servers have accepted.
             var accepted = best.Difference.Before.Where(one => one.MayHaveChanged).Select(one => one.Step);
             ImmutableArray<int>[] guesses = [[], [.. best.Script.Steps[..^1].Intersect(accepted)]];
-            foreach (var steps in guesses.Concat(Shrinking.Candidates(() => best.Script.Steps[..^1], LongestForPairs)))
+            var candidates = guesses.Concat(Shrinking.Candidates(() => best.Script.Steps[..^1], LongestForPairs));
+            foreach (var steps in candidates.Take(trials))
             {
                 var script = best.Script with { Steps = steps.Add(best.Script.Steps[^1]) };
                 if (!IsDown && steps.Length < best.Script.Steps.Length && tried.Add($"{script}"))
@@ -107,9 +123,14 @@ internal sealed class Comparison(ServerPair pair, int parallel)
     {
         stop.ThrowIfCancellationRequested();
         var trial = await pair.TryAsync(script, pause, stop);
-        if (trial.Unexplained.FirstOrDefault(one => one.Difference.Their.IsLost) is not { } lost) return trial;
-        Keep(lost);
-        if (await pair.IsTheirsDownAsync()) IsDown = true;
+        if (trial.Unexplained.Where(one => one.Difference.Their.IsBroken).ToList() is not [_, ..] broken) return trial;
+        if (IsDown || await pair.IsTheirsDownAsync())
+        {
+            IsDown = true;
+            _last.Add(broken.Find(one => one.Difference.Theirs is Exchange.Closed or Exchange.TimedOut) ?? broken[0]);
+            return trial with { Cases = [] };
+        }
+        broken.ForEach(Keep);
         return trial;
     }
 

@@ -51,6 +51,8 @@ internal abstract class Conversation(Run run)
         catch (LostAnswer lost)
         {
             _transcript.Add(new(_step, ExchangeKind.Write, lost.Api, lost.Request, lost.Message));
+            // The request may still take effect.
+            HasLeftovers |= lost.Message == Exchange.TimedOut;
         }
         finally
         {

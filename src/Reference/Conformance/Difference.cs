@@ -14,12 +14,18 @@ internal sealed record Difference(
 {
     public const string NoError = "no error", Answered = "an answer";
 
+    /// <summary>Kafka's protocol lets a server return fewer batches than fit.</summary>
+    private const string Fetched = ".Topics.Partitions.Records";
+
     public string Api => Their.Api;
 
     public bool IsOfError => Field == "" || Field.EndsWith(Exchange.Error, StringComparison.Ordinal);
 
+    /// <summary>Whether the request has only connected, prepared or waited.</summary>
+    public bool IsOfPreparation => Our.Answer is JsonValue && $"{Our.Answer}" == Answered;
+
     /// <summary>Differences with the same signature are reported once.</summary>
-    public string Signature => IsOfError ? $"{Api} {Ours} {Theirs}" : $"{Api} {Field}";
+    public string Signature => IsOfError ? $"{Api} {Ours} {Theirs.Split(':')[0]}" : $"{Api} {Field}";
 
     public int Requests => Before.Append(Our).Count(exchange => exchange.Kind != ExchangeKind.Arrival);
 
@@ -63,7 +69,7 @@ internal sealed record Difference(
             _ when JsonNode.DeepEquals(ours, theirs) => [],
             (JsonObject a, JsonObject b) => a.Concat(b).Select(field => field.Key).Distinct()
                 .SelectMany(key => Fields($"{path}.{key}", a[key], b[key])),
-            (JsonArray a, JsonArray b) when a.Count == b.Count =>
+            (JsonArray a, JsonArray b) when a.Count == b.Count || (path == Fetched && a.Count > b.Count) =>
                 a.Zip(b).SelectMany(pair => Fields(path, pair.First, pair.Second)),
             (JsonArray a, JsonArray b) => [(path, Beyond(a, b), Beyond(b, a))],
             _ when path.EndsWith(Exchange.Error, StringComparison.Ordinal) =>

@@ -29,9 +29,15 @@ internal sealed record Exchange(int Step, ExchangeKind Kind, string Api, string 
 
     public const string Closed = "closed connection", TimedOut = "no answer in time";
 
+    /// <summary>The server answers, but not what a conversation waits for.</summary>
+    public const string Never = "no such answer in time";
+
     public bool IsWaiting => Answer is JsonValue && $"{Answer}" == NothingYet;
 
     public bool IsLost => Answer is JsonValue && !IsWaiting;
+
+    /// <summary>Whether no timing can excuse the missing answer.</summary>
+    public bool IsBroken => IsLost && $"{Answer}" != Never;
 
     public bool MayHaveChanged => Kind == ExchangeKind.Write && !Failures(Answer).Any();
 
@@ -42,9 +48,10 @@ internal sealed record Exchange(int Step, ExchangeKind Kind, string Api, string 
     /// <summary>Whether both servers have accepted and refused the same things. Otherwise their states have parted,
     /// and later differences would mean nothing.</summary>
     public bool HasEffectOf(Exchange other) => Request == other.Request
-        && (Answer is JsonValue || other.Answer is JsonValue
-            ? JsonNode.DeepEquals(Answer, other.Answer)
-            : Kind == ExchangeKind.Read || Failures(Answer).SequenceEqual(Failures(other.Answer)));
+        && ((Kind, other.Kind) is (ExchangeKind.Read, ExchangeKind.Read)
+            || (Answer is JsonValue || other.Answer is JsonValue
+                ? JsonNode.DeepEquals(Answer, other.Answer)
+                : Failures(Answer).SequenceEqual(Failures(other.Answer))));
 
     /// <summary>Returns a part of a message as one line, without the fields that are unset.</summary>
     public static string Text(JsonNode? node) => node switch

@@ -55,7 +55,7 @@ internal sealed class ServerPair(Protocol protocol, Survey survey, string prefix
         }
     }
 
-    public async Task<bool> IsTheirsDownAsync()
+    public async Task<bool> IsTheirsDownAsync(int pings = 3)
     {
         try
         {
@@ -64,7 +64,8 @@ internal sealed class ServerPair(Protocol protocol, Survey survey, string prefix
         }
         catch (Exception e) when (e is IOException or TimeoutException)
         {
-            return true;
+            return pings == 1 || e is TimeoutException or { Message: Exchange.TimedOut }
+                || await IsTheirsDownAsync(pings - 1);
         }
     }
 }

@@ -10,13 +10,14 @@ namespace Reference.Commands;
 /// <summary>The command <c>conform</c> finds the requests that another server answers unlike ours.</summary>
 internal sealed class ConformCommand
 {
-    private const int DefaultConversations = 400, DefaultSeconds = 80, ShrinkingSeconds = 120;
+    private const int DefaultConversations = 400, DefaultSeconds = 80, ShrinkingSeconds = 120, ConfirmingSeconds = 15;
 
     private static readonly Protocol[] Protocols = [new KafkaProtocol(), new ZooKeeperProtocol()];
 
     private readonly Argument<string> _address = new("ADDRESS")
     {
-        Description = "The host:port of a Kafka or ZooKeeper server, or a file from --record.",
+        Description = "The host:port of a Kafka or ZooKeeper server, or a file from --record. Of a list, the first "
+            + "address is used.",
     };
 
     private readonly Option<string> _protocol = new Option<string>("--protocol")
@@ -52,7 +53,7 @@ internal sealed class ConformCommand
         var it = new ConformCommand();
         var command = new Command("conform", "Send the same conversations to a Kafka or ZooKeeper server and to ours, "
             + "and shrink each difference to a few requests. It touches only names that begin with conform-, and "
-            + "deletes them. Example: conform localhost:9092. Exit code 0: no difference but our known departures. "
+            + "cleans up. Example: conform localhost:9092. Exit code 0: no difference but our known departures. "
             + "1: another one. 2: nothing was compared.")
         {
             it._address, it._protocol, it._seed, it._conversations, it._seconds, it._case, it._parallel, it._timeout,
@@ -129,6 +130,7 @@ internal sealed class ConformCommand
             var file = parsed.GetValue(_record);
             var comparison = new Comparison(pair, parsed.GetValue(_parallel) ?? 8)
             {
+                Shrinks = recording is null && parsed.GetValue(_case) is null,
                 Recording = file is null ? null : new(Recording.CurrentFormat, protocol.Name, seed, survey, []),
             };
             report.Begin(protocol, survey);
@@ -160,13 +162,15 @@ internal sealed class ConformCommand
             ?? (isWhole || isCase || parsed.GetValue(_conversations) is not null ? null : DefaultSeconds);
         using var searching = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var shrinking = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var confirming = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        confirming.CancelAfter(seconds * 1000 + ConfirmingSeconds * 1000 ?? Timeout.Infinite);
         searching.CancelAfter(seconds * 500 ?? Timeout.Infinite);
         shrinking.CancelAfter(seconds * 1000 ?? Timeout.Infinite);
         await WithProgressAsync("conversations", scripts.Count(),
             advance => comparison.SearchAsync(scripts, advance, searching.Token));
         if (seconds is null) shrinking.CancelAfter(ShrinkingSeconds * 1000);
         await WithProgressAsync("shrinking", comparison.Differences.Count,
-            advance => comparison.ConfirmAsync(advance, isCase ? new(canceled: true) : shrinking.Token, stop));
+            advance => comparison.ConfirmAsync(advance, shrinking.Token, confirming.Token));
     }
 
     private IEnumerable<Script> Scripts(ParseResult parsed, Protocol protocol, int seed, Recording? recording)
@@ -187,7 +191,9 @@ internal sealed class ConformCommand
             throw new UserError($"--theme {theme}: {protocol.Name} has only {string.Join(", ", themes)}");
         return (recording?.Conversations.Keys ?? Enumerable.Range(0, int.MaxValue))
             .Where(number => theme is null || themes[number % themes.Length] == theme)
-            .Take(count).Select(number => new Script(seed, number));
+            // The simple themes come first, in case a later one brings the server down.
+            .Take(count).Chunk(themes.Length * 10).SelectMany(some => some.OrderBy(number => number % themes.Length))
+            .Select(number => new Script(seed, number));
     }
 
     private INetwork NetworkOf(ParseResult parsed)

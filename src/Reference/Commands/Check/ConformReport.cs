@@ -36,12 +36,15 @@ internal sealed class ConformReport(string address, string? against, string pref
 
     public int End(Protocol protocol, Survey survey, Comparison comparison, bool hasLeftovers, bool isInterrupted)
     {
-        var (differences, departures) = (comparison.Differences, comparison.Departures);
+        var (last, departures) = (comparison.LastRequests, comparison.Departures);
+        List<Case> differences = [.. comparison.Differences, .. last];
         foreach (var one in departures) PrintDeparture(one);
         foreach (var (i, one) in differences.Index()) PrintDifference($"{i + 1} of {differences.Count}", one, protocol);
         Screen.Line($"\n{comparison.Conversations:N0} conversations with {comparison.Answers:N0} answers in "
             + $"{_clock.Elapsed.TotalSeconds:F0} s. Differences that went away with pauses: {comparison.Unrepeated}.");
-        var failure = comparison.IsDown ? $"{address} has stopped answering. To find the cause, use --parallel 1."
+        var failure = comparison.IsDown
+            ? $"The server has gone down during {(last.Count == 1 ? "the last case" : $"the last {last.Count} cases")}"
+                + ", so not all are fully shrunk.\nStart it again to repeat them, or to compare another --theme."
             : isInterrupted ? "The comparison was interrupted, so a difference may be only timing."
             : comparison.Answers == 0 ? "Nothing was compared. Allow more --seconds or --conversations."
             : null;
@@ -104,7 +107,7 @@ internal sealed class ConformReport(string address, string? against, string pref
     private void PrintDifference(string number, Case one, Protocol protocol)
     {
         var difference = one.Difference;
-        Screen.Line(Printable.Of($"Difference {number}: {difference.Api} {difference.Field}").Insert(0, "\n"),
+        Screen.Line(Printable.Of($"Difference {number}: {difference.Api} {difference.Field}").Trim().Insert(0, "\n"),
             "bold red");
         foreach (var earlier in difference.Before.Where(e => e is not { Kind: ExchangeKind.Arrival, IsWaiting: true }))
         {

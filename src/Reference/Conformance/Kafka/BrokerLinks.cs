@@ -72,7 +72,7 @@ internal sealed class BrokerLinks(Endpoint server, CancellationToken stop) : IDi
     {
         for (var clock = Stopwatch.StartNew(); !await holds(); await Task.Delay(PauseAt(clock), stop))
             if (clock.Elapsed > server.Timeout + extra)
-                throw new LostAnswer($"{api.Key}", $"{api.Key}, until {what}", Exchange.TimedOut);
+                throw new LostAnswer($"{api.Key}", $"{api.Key}, until {what}", Exchange.Never);
     }
 
     public static TimeSpan PauseAt(Stopwatch clock) =>

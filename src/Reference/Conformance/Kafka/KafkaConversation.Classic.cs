@@ -14,8 +14,9 @@ internal sealed partial class KafkaConversation
     private const int MaxDelayed = 4;
 
     private readonly List<Delayed> _delayed = [];
-    private string? _leader, _dynamicId;
-    private int _classicJoins, _delayedSoFar;
+    private string? _leader, _onlyId;
+    private bool _hasLostLeader;
+    private int _delayedSoFar;
 
     private async Task ActAsClassicAsync()
     {
@@ -27,6 +28,7 @@ internal sealed partial class KafkaConversation
         if (_delayed.Exists(one => one.Sender == member) && !OneIn(4))
             (isOdd, odd) = (true, Any(ApiKey.Heartbeat, ApiKey.Heartbeat, ApiKey.LeaveGroup));
         if (isOdd && odd == ApiKey.JoinGroup && OneIn(member.Instance is null ? 8 : 2)) member.Restart();
+        if (OneIn(3) && member is { Instance: not null, Next: ApiKey.Heartbeat }) member.Restart();
         await ((isOdd ? odd : member.Next) switch
         {
             ApiKey.JoinGroup => JoinAsync(member),
@@ -42,7 +44,7 @@ internal sealed partial class KafkaConversation
     {
         var isMixed = _theme == Theme.MixedGroup;
         if (isMixed) await TopicAsync("a");
-        if (member.Id == "") (member.Client, _classicJoins) = (NextClient(), _classicJoins + 1);
+        if (member.Id == "") member.Client = NextClient();
         member.Topics = Mostly(member.Topics, ["a"], ["a", "missing"]);
         var (claim, isCooperative) = (ClaimOf(member), HasTrait(8, 3));
         var subscription =
@@ -60,15 +62,21 @@ internal sealed partial class KafkaConversation
         };
         var version = Version(Apis.JoinGroup,
             from: claim.Instance is not null ? 5 : isMixed ? 4 : _rebalanceMs == _sessionMs ? 0 : 1);
-        if (isMixed && claim is { Instance: null, Id: not "" } && (_dynamicId ??= claim.Id) != claim.Id) return;
+        if (isMixed && claim is { Instance: null, Id: not "" } && (_onlyId ??= claim.Id) != claim.Id) return;
         await AskDelayedAsync(member, Apis.JoinGroup, request, version, joined =>
         {
+            // Any member may become the leader when that has left, or when a consumer group turns classic.
+            if (joined.Members is [_]) _hasLostLeader = false;
+            if (joined is { Error: ErrorCode.None, Leader: not "" } && _hasLostLeader) throw new ConversationEnded();
             LearnMember(joined.Error is ErrorCode.None or ErrorCode.MemberIdRequired ? joined.MemberId : null);
             if (joined.Error == ErrorCode.MemberIdRequired) member.Id = joined.MemberId;
             if (joined.Error != ErrorCode.None) Heed(member, claim, joined.Error);
             else (member.Id, member.Epoch, member.Joined, member.Next, _leader) =
                 (joined.MemberId, joined.GenerationId, joined, ApiKey.SyncGroup, joined.Leader);
         });
+        var mayReplaceConsumer = claim.Instance is not null && _members.Any(other =>
+            other.Key >= FirstConsumer && other.Value.Instance == claim.Instance);
+        if (mayReplaceConsumer && member.Joined?.Leader == "") throw new ConversationEnded();
         if (claim.Id == "" && member is { Id: not "", Epoch: -1 } && !Slips(5)) await JoinAsync(member);
     }
 
@@ -124,18 +132,8 @@ internal sealed partial class KafkaConversation
                 [leaving, new() { MemberId = MessageView.MadeUpMember }]),
         });
         if (left is not { Error: ErrorCode.None, Members: [] or [{ Error: ErrorCode.None }, ..] }) return;
-        EndIfLeaderIsOpen(others: _classicJoins - (member.Client == "" ? 0 : 1),
-            leaderStays: _leader is not (null or "") && _leader != claim.Id && leaving.MemberId != ""
-                && !_assignsAtOnce);
+        _hasLostLeader |= _leader == claim.Id || claim.Instance is not null;
         member.Restart();
-    }
-
-    /// <summary>Any member may become the leader when that leaves, or when a consumer group turns classic.</summary>
-    private void EndIfLeaderIsOpen(int others, bool leaderStays = false)
-    {
-        if (leaderStays) return;
-        _leader = null;
-        if (others > 1) throw new ConversationEnded();
     }
 
     private static void Heed(Member member, Claim claim, ErrorCode error)

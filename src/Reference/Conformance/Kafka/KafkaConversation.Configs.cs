@@ -26,6 +26,15 @@ internal sealed partial class KafkaConversation
         "leader.replication.throttled.replicas=x", "message.format.version=2.8",
     ];
 
+    private static readonly string[] NumericSettings =
+    [
+        "compression.gzip.level", "compression.lz4.level", "delete.retention.ms", "file.delete.delay.ms",
+        "flush.messages", "flush.ms", "index.interval.bytes", "local.retention.bytes", "local.retention.ms",
+        "max.compaction.lag.ms", "max.message.bytes", "message.timestamp.after.max.ms",
+        "message.timestamp.before.max.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "min.insync.replicas",
+        "retention.bytes", "retention.ms", "segment.index.bytes", "segment.jitter.ms", "segment.ms",
+    ];
+
     private TopicSetting Setting(bool isValid)
     {
         var parts = Any<string>(isValid ? ValidSettings : OddSettings).Split('=');
@@ -63,6 +72,19 @@ internal sealed partial class KafkaConversation
             });
         // No request tells when the logs obey.
         await Task.Delay(Grace, Run.Stop);
+    }
+
+    private async Task ValidateBoundAsync()
+    {
+        var (topic, key) = (await TopicAsync("a"), Any<string>(NumericSettings));
+        if (topic.Leaders.Count == 0) return;
+        foreach (var n in (string[])["-2", "-1", "0", "1"])
+            await AskAsync(Home, Apis.AlterConfigs, new()
+            {
+                ValidateOnly = true,
+                Resources =
+                    [new() { Type = TopicResource, Name = topic.Name, Configs = [new() { Name = key, Value = n }] }],
+            });
     }
 
     private async Task ValidateGroupConfigAsync()

@@ -14,12 +14,15 @@ internal sealed partial class KafkaConversation
 
     private bool _assignsAtOnce;
 
+    /// <summary>A lone member gets everything from any assignor, so it takes the server's default.</summary>
+    private bool IsAlone => _theme == Theme.ConsumerGroup && HasTrait(21, 6) && !FallsSilent;
+
     private async Task ActAsConsumerAsync()
     {
-        var member = MemberAt(FirstConsumer + Below(HasTrait(9, 3) ? 3 : 2));
+        var member = MemberAt(FirstConsumer + Below(IsAlone ? 1 : HasTrait(9, 3) ? 3 : 2));
         if (!Serves(Apis.ConsumerGroupHeartbeat)) return;
         await GroupAsync();
-        if (OneIn(20)) member.Restart();
+        if (OneIn(20) && !IsAlone) member.Restart();
         await OneOfAsync((1, () => LeaveAsync(member)), (1, AddPartitionsAsync), (26, () => BeatAsync(member)),
             (5, () => BeatAsync(member, epoch: Any(-1, -1, -2, 0))),
             (4, () =>
@@ -34,11 +37,12 @@ internal sealed partial class KafkaConversation
         if (member.Id == "") LearnMember(member.Id = $"~{NextClient()}");
         var claim = ClaimOf(member);
         var request = HeartbeatOf(member, claim, epoch ?? Math.Max(0, claim.Epoch), changesTopics: topics is not null);
+        if (IsAlone && request.MemberEpoch == 0 && (_onlyId ??= claim.Id) != claim.Id) return;
         await RepeatablyAsync(async () =>
         {
             var answer = await AskAsync(coordinator, Apis.ConsumerGroupHeartbeat, request, version);
             Heed(member, claim, answer.Error);
-            if (answer.Error == ErrorCode.None && request.MemberEpoch < 0) EndIfLeaderIsOpen(_classicJoins);
+            _hasLostLeader |= answer.Error == ErrorCode.None;
             if (answer.Error != ErrorCode.None || claim.Id != member.Id) return;
             member.Epoch = answer.MemberEpoch;
             if (answer.Assignment is { } assigned)
@@ -58,9 +62,9 @@ internal sealed partial class KafkaConversation
             GroupId = Group,
             MemberId = claim.Id,
             MemberEpoch = epoch,
-            InstanceId = claim.Instance,
+            InstanceId = epoch == 0 ? member.Instance : claim.Instance,
             RebalanceTimeoutMs = isFull ? _rebalanceMs : -1,
-            ServerAssignor = isFull ? "range" : null,
+            ServerAssignor = isFull && !IsAlone ? "range" : null,
             SubscribedTopicNames =
                 isFull || changesTopics ? [.. member.Topics.Select(name => Run.Prefix + name)] : null,
             TopicPartitions = OneIn(4) && !isFull ? null :

@@ -147,6 +147,8 @@ internal sealed partial class KafkaConversation
         {
             Tidy(answer);
             if (answer.Error == ErrorCode.FetchSessionIdNotFound && request.SessionId == id) _session = default;
+            // A server is free to open no session.
+            if ((request.SessionEpoch, answer.Error, answer.SessionId) is (0, 0, 0)) throw new ConversationEnded();
             if (answer.Error != ErrorCode.None || answer.SessionId == 0) return;
             _session = (answer.SessionId, request.SessionEpoch + 1);
             _sessions.Add((leader, answer.SessionId));

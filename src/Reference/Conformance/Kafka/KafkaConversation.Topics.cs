@@ -56,7 +56,7 @@ internal sealed partial class KafkaConversation
     private Task ManageTopicsAsync() => OneOfAsync(
         (5, CreateTopicsAsync), (1, DeleteTopicsAsync), (3, AddPartitionsAsync),
         (3, MetadataAsync), (2, DescribePartitionsAsync), (5, AlterConfigsAsync), (4, DescribeConfigsAsync),
-        (3, ReassignAsync));
+        (3, ReassignAsync), (2, ValidateBoundAsync));
 
     private static ReplicaAssignment Placed(int index, params int[] brokers) =>
         new() { Index = index, BrokerIds = brokers };
@@ -189,7 +189,7 @@ internal sealed partial class KafkaConversation
                 return partitions == 0 ? topic.Leaders.Count == 0
                     : topic.Leaders.Count >= partitions && !topic.Leaders.ContainsValue(-1);
             });
-        foreach (var (index, leader) in topic.Leaders.Where(_ => Serves(Apis.ListOffsets)))
+        foreach (var (index, leader) in topic.Leaders.Where(_ => Serves(Apis.CreateTopics) && Serves(Apis.ListOffsets)))
             await Links.UntilAsync(Apis.ListOffsets, "the new partition's leader serves", async () =>
                 (await Links.SendAsync(leader, Apis.ListOffsets, new()
                 {

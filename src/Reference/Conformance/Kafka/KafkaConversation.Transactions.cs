@@ -16,6 +16,11 @@ internal sealed partial class KafkaConversation
     /// <summary>Kafka looks for timeouts only every ten seconds, so few conversations wait for one.</summary>
     private bool TimesOut => _theme == Theme.Transactions && HasTrait(2, 3) && Serves(Apis.DescribeTransactions);
 
+    /// <summary>Whether the server refuses a batch or offsets outside a transaction (KIP-890). Otherwise those would
+    /// hang for ever in the offsets topic, which all groups share, and a later epoch would fence the markers.</summary>
+    private bool Verifies => Serves(Apis.TxnOffsetCommit, 4)
+        && survey.Settings.GetValueOrDefault("transaction.partition.verification.enable") == "true";
+
     private IEnumerable<Producer> Transactional =>
         _producers.Values.Where(one => one.TransactionalId is not null).DistinctBy(one => one.TransactionalId);
 
@@ -39,7 +44,7 @@ internal sealed partial class KafkaConversation
 
     private (long Id, short Epoch) ClaimOf(Producer producer) => Mostly((producer.Id, producer.Epoch),
         (producer.Id, (short)Math.Max(0, producer.Epoch - 1)), (producer.Id, (short)Math.Max(0, producer.Epoch - 2)),
-        (producer.Id, (short)(producer.Epoch + 1)), (MessageView.MadeUpId, producer.Epoch));
+        (producer.Id, (short)(producer.Epoch + (Verifies ? 1 : 0))), (MessageView.MadeUpId, producer.Epoch));
 
     private async Task RestartProducerAsync()
     {
@@ -140,15 +145,16 @@ internal sealed partial class KafkaConversation
                     new TxnOffsetCommitPartition { Index = index, Offset = Below(100), Metadata = AnyMetadata() })],
             }],
         };
-        if (!raisesEpochs && !Slips(8) && producer.Added.Add(Group))
-            await AskAsync(producer.Coordinator, Apis.AddOffsetsToTxn, new()
+        var isAdded = (!Verifies || (!raisesEpochs && !Slips(8) && producer.Added.Add(Group)))
+            && (await AskAsync(producer.Coordinator, Apis.AddOffsetsToTxn, new()
             {
                 TransactionalId = request.TransactionalId,
                 ProducerId = claim.Id,
                 ProducerEpoch = claim.Epoch,
                 GroupId = Group,
-            });
-        await RepeatablyAsync(() => AskAsync(coordinator, Apis.TxnOffsetCommit, request, version));
+            })).Error == ErrorCode.None;
+        if (Verifies) await RepeatablyAsync(() => AskAsync(coordinator, Apis.TxnOffsetCommit, request, version));
+        else if (isAdded) await AskAsync(coordinator, Apis.TxnOffsetCommit, request, version);
     }
 
     private async Task EndTransactionAsync()
@@ -196,7 +202,6 @@ internal sealed partial class KafkaConversation
     /// <summary>A group's partition of the offsets topic depends on the run's prefix.</summary>
     private void Tidy(DescribedTransaction transaction)
     {
-        if (transaction.State != "Ongoing") transaction.StartTimeMs = -1;
         foreach (var topic in transaction.Topics.Where(one => !IsOwn(one.Name))) topic.Partitions = [];
     }
 

@@ -6,7 +6,7 @@ namespace Reference.Conformance.Kafka;
 
 internal enum Theme
 {
-    Records, Transactions, ClassicGroup, Topics, Idempotence, ConsumerGroup, FetchSessions, TransactionalOffsets,
+    Records, Topics, Idempotence, FetchSessions, Transactions, ClassicGroup, TransactionalOffsets, ConsumerGroup,
     MixedGroup,
 }
 
@@ -116,12 +116,25 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
             || name.Contains("Describe", StringComparison.Ordinal) || name.StartsWith("List", StringComparison.Ordinal);
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(BrokerLinks.PauseAt(clock), Run.Stop))
         {
-            using var response = await Links.AwaitAsync(api, text, () => link.Send(api, request, used));
+            using var response = await SendAsync();
             look?.Invoke(response);
             var answer = _view.Response(used, response);
             if (Passing.Any(Exchange.Text(answer).Contains) && clock.Elapsed < Run.Server.Timeout / 2) continue;
             await NoteAsync(isRead ? ExchangeKind.Read : ExchangeKind.Write, name, text, answer);
             return response;
+        }
+
+        async Task<TResponse> SendAsync()
+        {
+            try
+            {
+                return await Links.AwaitAsync(api, text, () => link.Send(api, request, used));
+            }
+            catch (LostAnswer lost) when (isRead && lost.Message != Exchange.TimedOut)
+            {
+                await NoteAsync(ExchangeKind.Read, name, text, lost.Message);
+                throw new NotServed();
+            }
         }
     }
 

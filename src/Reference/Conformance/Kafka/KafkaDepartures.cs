@@ -9,7 +9,8 @@ internal static class KafkaDepartures
 
     public static readonly ImmutableArray<Departure> All =
     [
-        .. OfRecords(), .. OfTopics(), .. OfTransactions(), .. OfClassicGroups(), .. OfConsumerGroups(), .. OfErrors(),
+        .. new[] { OfRecords(), OfTopics(), OfTransactions(), OfClassicGroups(), OfConsumerGroups(), OfErrors() }
+            .SelectMany(rows => rows, (_, row) => row with { Explains = d => !d.Their.IsLost && row.Explains(d) }),
     ];
 
     private static Departure[] OfRecords() =>
@@ -23,7 +24,8 @@ internal static class KafkaDepartures
                 && d.Sent("Sequence=")),
         new("LOG-BATCH-1", "LogAppendTime", d => d.Our.Shows("Produce", "INVALID_TIMESTAMP")
             && "89abc".Any(digit => d.Sent($"Attributes=0x{digit} "))),
-        new("FETCH-READ-2", "zstd", d => d is { Api: "Fetch", Ours: "UNSUPPORTED_COMPRESSION_TYPE" }),
+        new("FETCH-READ-2", "zstd", d => d is { Api: "Fetch", Ours: "UNSUPPORTED_COMPRESSION_TYPE" }
+            && d.Before.Any(one => one.Shows(one.Api, "Value=zstd"))),
         new("LOG-READ-4", "largest timestamp", d => !d.IsOfError && d.Our.Shows("ListOffsets", "Timestamp=-3")
             && (d.Follows("DeleteRecords") || d.Follows("Produce", "@-1") || d.Follows("Produce", "TransactionalId="))),
     ];
@@ -33,7 +35,8 @@ internal static class KafkaDepartures
         new("CTRL-TOPIC-6", "older settings", d => d is { Ours: NoError, Theirs: "INVALID_CONFIG" }
             && (d.Sent("segment.bytes") || d.Sent("message.format.version"))),
         new("CTRL-TOPIC-6", "spelling", d => d is { Api: "CreateTopics", Field: "Topics.Configs.Value" }
-            && d.Sent($"Value={d.Theirs}}}")),
+            && d.Sent($"Value={d.Theirs}}}")
+            || d is { Api: "DescribeConfigs", Ours: "delete,delete", Theirs: "delete" }),
         new("CTRL-TOPIC-2", "absent brokers", d => d is { Ours: NoError, Theirs: "INVALID_REPLICA_ASSIGNMENT" }
             && d.Our.Shows("CreateTopics", $"[{MessageView.MadeUpId}]")),
     ];
@@ -62,7 +65,7 @@ internal static class KafkaDepartures
                 || d.Sent("missing") || d.Follows("JoinGroup", "GroupInstanceId=", "missing")), ChangesState: true),
         new("GROUP-DESCRIBE-1", "describing", d => d.Api == "DescribeGroups"
             && d is { Field: "Groups.Members.Assignment", Ours: "\"\"" } && !d.Gave("State=Stable")
-            || d.Field == "Groups.Members.ClientId" && d.Gave("InstanceId=")),
+            || d.Field == "Groups.Members.ClientId" && d.Follows("JoinGroup", "InstanceId=")),
         new("GROUP-JOIN-5", "abandoned requests", d => d is { Our.Kind: ExchangeKind.Arrival, Their.IsWaiting: true }
             && d.Before.Last(one => one.Kind != ExchangeKind.Arrival).Api is var cause
             && (cause == "LeaveGroup" ? d.Our.Shows("SyncGroup", "UNKNOWN_MEMBER_ID")
@@ -70,19 +73,40 @@ internal static class KafkaDepartures
         new("GROUP-REBALANCE-2", "first rebalance", d =>
             d is { Api: "JoinGroup", Our.IsWaiting: true, Theirs: Answered }
             && d.Their.Answer["Members"]?.AsArray().Count == 1 && d.Follows("JoinGroup", "MEMBER_ID_REQUIRED")),
-        new("GROUP-SYNC-1", "harmless requests", d => d.Theirs == "INCONSISTENT_GROUP_PROTOCOL"
-            && d.Our.Shows("SyncGroup", " v5 ") && !d.Sent("ProtocolType=")
+        new("GROUP-SYNC-1", "harmless requests", d =>
+            d.Their.Shows("SyncGroup", " v5 ", "INCONSISTENT_GROUP_PROTOCOL") && !d.Sent("ProtocolType=")
             || d is { Api: "OffsetCommit", Theirs: "UNSUPPORTED_VERSION" } && d.Follows(Beat)),
         new("GROUP-COMMIT-2", "empty groups", d =>
             d is { Ours: "GROUP_ID_NOT_FOUND" or "Dead", Theirs: NoError or "Empty" }
                 or { Api: "ListGroups", Ours: "null" }
                 or { Ours: "ILLEGAL_GENERATION", Theirs: "UNKNOWN_MEMBER_ID" }
-            && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE") || d.Follows("DeleteTopics"))),
+            && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE") || d.Follows("DeleteTopics")
+                || d.Follows("JoinGroup", "INCONSISTENT_GROUP_PROTOCOL"))),
+        new("GROUP-COMMIT-1", "missing groups", d =>
+            d is { Api: "OffsetCommit", Ours: "ILLEGAL_GENERATION", Theirs: "GROUP_ID_NOT_FOUND" }),
+        new("GROUP-JOIN-2", "new protocols", d =>
+            d.Their.Shows("JoinGroup", "=consumer ", "INCONSISTENT_GROUP_PROTOCOL")
+            && (d.Sent(" MemberId=") || d.Sent("InstanceId=")) && !d.Sent("Protocols=[]")
+            && (d.Sent("[{Name=sticky") || d.Follows("JoinGroup", "[{Name=sticky"))),
     ];
 
     private static Departure[] OfConsumerGroups() =>
     [
-        new("GROUP-CONSUMER-2", "lost responses", d => d is { Ours: NoError, Theirs: "UNRELEASED_INSTANCE_ID" }),
+        new("GROUP-CONSUMER-2", "lost responses", d => d is { Ours: NoError, Theirs: "UNRELEASED_INSTANCE_ID" }
+            && d.Follows(Beat, $"{SentField(d, "MemberId")} ", "Assignment=")
+            || d is { Api: Beat, Field: "Assignment", Theirs: "null" } && MayBeBehind(d)
+            || d is { Api: Beat, Ours: NoError, Theirs: "FENCED_MEMBER_EPOCH" } && MayBeBehind(d)
+                && d.Sent("TopicPartitions=") && !d.Sent($"MemberEpoch={MessageView.MadeUpId}")),
+        new("GROUP-ASSIGN-1", "assigning", d => d.Gave("=Assigning") && d.Follows("CreatePartitions")
+            || d.Api == "ListGroups" && d.Follows("CreatePartitions"), ChangesState: true),
+        new("GROUP-ASSIGN-4", "revoking twice", d => d.Field.Contains("Assignment", StringComparison.Ordinal)
+            && HasRevokedTwice(d), ChangesState: true),
+        new("GROUP-CONSUMER-3", "small changes", d => d is { Field: "Groups.Members.RackId", Ours: "null" }),
+        new("GROUP-CONSUMER-7", "leaving twice", d =>
+            d is { Api: "LeaveGroup", Ours: "UNKNOWN_MEMBER_ID", Theirs: NoError }
+            && d.Sent("} {") && !d.Sent(MessageView.MadeUpMember) && d.Follows(Beat)),
+        new("GROUP-MIGRATE-1", "refused conversions", d => d.Our is { Kind: ExchangeKind.Arrival, IsWaiting: true }
+            && d.Before.Last(one => one.Kind != ExchangeKind.Arrival).Shows(Beat, "INVALID_REGULAR_EXPRESSION")),
         new("GROUP-CONSUMER-5", "former epochs", d => d is { Ours: "FENCED_MEMBER_EPOCH", Theirs: NoError }
             && d.Before.Count(one => one.Shows(Beat, $"{SentField(d, "MemberId")} MemberEpoch=0")) > 1),
         new("GROUP-CONSUMER-7", "last member", d => d.Field == "Groups.AssignmentEpoch" && d.Gave("GroupState=Empty")),
@@ -91,7 +115,7 @@ internal static class KafkaDepartures
         new("GROUP-MIGRATE-2", "classic members", d => IsMixed(d) && (d.Api, d.Ours, d.Theirs)
             is ("SyncGroup", NoError, "REBALANCE_IN_PROGRESS" or "INCONSISTENT_GROUP_PROTOCOL")
             or ("Heartbeat", "REBALANCE_IN_PROGRESS", NoError)),
-        new("GROUP-MIGRATE-4", "small changes", d => "012".Any(n => ((string[])["JoinGroup", Beat]).All(api =>
+        new("GROUP-CONSUMER-3", "small changes", d => "012".Any(n => ((string[])["JoinGroup", Beat]).All(api =>
             d.Before.Append(d.Our).Any(one => one.MayHaveChanged && one.Shows(api, $"InstanceId=static{n}")))),
             ChangesState: true),
     ];
@@ -119,6 +143,18 @@ internal static class KafkaDepartures
 
     private static bool IsDuplicate(Difference d) => d.Before.Any(one => one.MayHaveChanged
         && one.Shows("Produce", $"{SentField(d, "ProducerId")} {SentField(d, "Epoch")} {SentField(d, "Sequence")} "));
+
+    /// <summary>Whether a heartbeat names another epoch than our answer. A mixed group's transcript doesn't say.
+    /// </summary>
+    private static bool MayBeBehind(Difference d) =>
+        d.Sent("MemberEpoch=epoch ") || !d.Sent($"MemberEpoch={d.Our.Answer["MemberEpoch"]} ");
+
+    private static bool HasRevokedTwice(Difference d) => d.Before.Where(one => one.Shows(Beat, "Assignment="))
+        .GroupBy(one => $"{one.Answer["MemberId"]}", one =>
+            from topic in one.Answer["Assignment"]?["TopicPartitions"]?.AsArray() ?? []
+            from index in topic!["Partitions"]?.AsArray() ?? []
+            select $"{topic!["TopicId"]}-{index}")
+        .Any(shares => shares.Zip(shares.Skip(1)).Count(two => two.First.Except(two.Second).Any()) > 1);
 
     private static bool IsMixed(Difference d) => d.Follows(Beat, "Assignment=") && d.Follows("JoinGroup");
 

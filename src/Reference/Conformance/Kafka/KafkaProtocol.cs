@@ -111,7 +111,8 @@ internal sealed class KafkaProtocol : Protocol
         };
         try
         {
-            var cluster = await TestCluster.StartAsync(new() { Brokers = 1, BrokerSettings = settings });
+            var cluster = await TestCluster.StartAsync(
+                new() { Brokers = 1, BrokerSettings = settings, Timeout = TimeSpan.FromMinutes(5) });
             return (cluster, cluster.BootstrapServers);
         }
         catch (ArgumentException e) when (survey.Settings.Count > 0)

@@ -97,6 +97,7 @@ internal sealed class MessageView(string prefix)
         (_, Array items) => List(items.Cast<object>().Select(item => Value(field, item, form)), form),
         _ when field.Fields is { } fields => Structure(fields, value, form),
         (_, ErrorCode error) => NameOf(error),
+        ("Committed", bool yes) => yes ? "yes" : "no",
         (_, bool yes) => yes ? "true" : "false",
         (_, Guid id) => id == Guid.Empty ? null : id == MadeUpTopic ? "made-up" : Learn("topic", id),
         (_, int.MinValue) => null,
@@ -113,7 +114,7 @@ internal sealed class MessageView(string prefix)
 
     private string Producer(long id) => id is < 0 or MadeUpId ? $"{id}" : Learn("producer", id);
 
-    private string Time(long time) => time <= 0 ? $"{time}"
+    private string Time(long time) => time < BaseTime / 2 ? $"{time}"
         : time - BaseTime is >= 0 and < 1000 ? $"t+{time - BaseTime}"
         : time - BaseTime >= TimeSpan.MillisecondsPerDay ? "tomorrow" : "now";
 

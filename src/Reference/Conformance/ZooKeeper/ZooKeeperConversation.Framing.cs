@@ -33,7 +33,9 @@ internal sealed partial class ZooKeeperConversation
     }
 
     private Call WithNull() => OneOf(
-        () => Any(Call.Create(null), Call.Delete(null), Call.SetData(null, ""), Call.SetAcl(null, Acls.Open)),
+        // A server might take null for the root, which has no such version.
+        () => Any(Call.Create(null), Call.Delete(null, int.MaxValue), Call.SetData(null, "", int.MaxValue),
+            Call.SetAcl(null, Acls.Open, int.MaxValue)),
         () => Call.Read(Any(Opcode.Exists, Opcode.GetData, Opcode.GetChildren, Opcode.GetChildren2), null),
         () => Call.On(Any(Opcode.GetAcl, Opcode.GetAllChildrenNumber, Opcode.Sync), null),
         () => Call.SetWatches(_view.Seen(0), [], null, []),

@@ -66,6 +66,18 @@ internal sealed partial class ZooKeeperConversation
         return Call.Multi(Opcode.Multi, Array.FindAll(operations, Serves));
     }
 
+    private Call[] ManyChildren()
+    {
+        var parent = Needing($"{_root}/b");
+        string[] children = [.. Enumerable.Range(0, Any(40, 70)).Select(n => $"{parent}/{n}")];
+        return
+        [
+            Call.Multi(Opcode.Multi, [.. children.Select(child => Call.Create(child, CreateMode.Ephemeral))]),
+            Call.Multi(Opcode.Multi, [.. children.Where(_ => OneIn(2)).Select(child => Call.Delete(child))]),
+            Call.Read(Opcode.GetChildren, parent),
+        ];
+    }
+
     private int Version() => Mostly(Any(-1, -1, -1, 0, 0, 1), 2, -2, int.MaxValue);
 
     private string? Data() => Mostly(Any("x", "yy", "", null), "\0ü", $"<{new string('z', 20_000)}>");
@@ -86,7 +98,7 @@ internal sealed partial class ZooKeeperConversation
     private string OddPath() => OneIn(8)
         ? _root[1..] + Any("", "/a")
         : _root + Any("/", "/", "/a/", "/missing/") + (OneIn(2)
-            ? Any("", "", "/a", "a/", ".", "..", "./a", "...", ".a", "a.", "a\0", "\0/a", "zookeeper", "A", "😀")
+            ? Any("", "", "/a", "a/", ".", "a/..", "./a", "...", ".a", "a.", "a\0", "\0/a", "zookeeper", "A", "😀")
             : $"x{Any("\u0001\u001f ~\u007f\u009f\u00a0\ud7ff\ue000\uf8ff\uf900\uffef\ufff0\uffff".AsSpan())}");
 
     private string Needing(string path)

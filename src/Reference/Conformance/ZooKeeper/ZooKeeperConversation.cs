@@ -27,6 +27,7 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
     private readonly SortedDictionary<char, SessionLink> _clients = [];
     private readonly List<SessionLink> _links = [];
     private char _client;
+    private int _deletionsLeft = 1000;
 
     protected override Task StepAsync()
     {
@@ -37,6 +38,7 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
             (6, () => SayAsync(Read())),
             (Weight(Theme.Watches, 14, 2), () => SayAsync(Watch())),
             (Weight(Theme.Multis, 12, 1), () => SayAsync(Multi())),
+            (Weight(Theme.Multis, 1, 0), () => SayAsync(ManyChildren())),
             (Weight(Theme.Acls, 10, 0), () => SayAsync(AccessCall())),
             (Weight(Theme.Sessions, 8, 1), SessionStepAsync),
             (Weight(Theme.Framing, 6, 1), () => SayAsync(Pipeline())),
@@ -59,11 +61,13 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
         }));
     }
 
-    private static async Task<bool> DeleteTreeAsync(SessionLink link, string path, int levels)
+    /// <summary>Stays below the path, and ends, whatever names a server lists.</summary>
+    private async Task<bool> DeleteTreeAsync(SessionLink link, string path, int levels)
     {
         if (levels > 0 && await link.AskAsync(Call.Read(Opcode.GetChildren, path)) is { Error: ErrorCode.Ok } listed)
             foreach (var name in listed.Read<NamesRecord>().Names ?? [])
-                await DeleteTreeAsync(link, $"{path}/{name}", levels - 1);
+                if (name?.Split('/').Contains("..") == false && _deletionsLeft-- > 0)
+                    await DeleteTreeAsync(link, $"{path}/{name}", levels - 1);
         return (await link.AskAsync(Call.Delete(path))).Error is ErrorCode.Ok or ErrorCode.NoNode;
     }
 

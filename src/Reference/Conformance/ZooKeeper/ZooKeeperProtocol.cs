@@ -19,7 +19,8 @@ internal sealed class ZooKeeperProtocol : Protocol
         var settings = survey.Settings.Where(one => ZooKeeperSurvey.CopiedSettings.Contains(one.Key)).ToDictionary();
         try
         {
-            var cluster = await TestCluster.StartAsync(new() { Brokers = 0, EnsembleSettings = settings });
+            var cluster = await TestCluster.StartAsync(
+                new() { Brokers = 0, EnsembleSettings = settings, Timeout = TimeSpan.FromMinutes(5) });
             return (cluster, cluster.ZooKeeper);
         }
         catch (ArgumentException e) when (settings.Count > 0)

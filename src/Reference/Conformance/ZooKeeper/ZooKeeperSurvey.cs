@@ -33,8 +33,7 @@ internal static class ZooKeeperSurvey
             throw new IOException($"creating {path} fails with {refusal}");
 
         var probes = Probes($"{path}/missing");
-        foreach (var (call, response) in probes.Zip(await Task.WhenAll(probes.Select(call => TryAsync(server, call)))))
-            Offer(call.Api, response is [{ Error: not (ErrorCode.Unimplemented or ErrorCode.MarshallingError) }]);
+        foreach (var call in probes) Offer(call.Api, await ServesAsync(server, call));
         if (probes.Select(call => call.Api).Except(survey.Offers.Keys).ToList() is [_, ..] missing)
             survey.Notes.Add($"It doesn't serve {string.Join(", ", missing)}.");
         survey.Settings[Ttl] = survey.Offers.ContainsKey(nameof(Opcode.CreateTtl)) ? "true" : "false";
@@ -71,6 +70,22 @@ internal static class ZooKeeperSurvey
         Call.On(Opcode.RemoveWatches, missing, "Type", 1),
         Call.SetWatches(default, [], [], []), Call.SetWatches(default, [], [], [], [], []),
     ];
+
+    /// <exception cref="LostAnswer">The probe has brought the server down.</exception>
+    private static async Task<bool> ServesAsync(Endpoint server, Call probe)
+    {
+        if (await TryAsync(server, probe) is [var response])
+            return response.Error is not (ErrorCode.Unimplemented or ErrorCode.MarshallingError);
+        try
+        {
+            await SessionLink.UseAsync(server, link => link.AskAsync(Call.Ping));
+            return false;
+        }
+        catch (IOException)
+        {
+            throw new LostAnswer(probe.Api, "", "it has gone down at this request for a missing znode");
+        }
+    }
 
     private static async Task TryAclsAsync(Endpoint server, string path, Survey survey)
     {
