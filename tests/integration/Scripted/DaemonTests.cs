@@ -47,6 +47,22 @@ public sealed class DaemonTests : IAsyncLifetime
         Assert.Matches("STARTED\n.*already running.*\n.*STOPPED\nNo zookeeper server to stop", output);
     }
 
+    [InstalledFact(Installed.Linux)]
+    public async Task Zookeeper_server_stop_finds_a_server_that_dotnet_runs_from_a_relative_path()
+    {
+        File.WriteAllText(_nodes.Folder.At("zoo.cfg"), $"dataDir={_nodes.Folder.At("data")}\n"
+            + $"clientPort={_nodes.PortOf(1)}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false");
+
+        Assert.Equal("stopped\n", await RunAsync($"""
+            export ZOOCFGDIR="$PWD"
+            cd '{AppContext.BaseDirectory}'
+            dotnet Reference.dll zkServer.sh start-foreground >/dev/null &
+            until "$0" zkServer.sh status >/dev/null; do :; done
+            dotnet Reference.dll zookeeper-server-stop.sh
+            wait $! && echo stopped
+            """));
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await _nodes.DisposeAsync();

@@ -8,6 +8,9 @@ namespace Reference.Commands;
 /// <param name="Arguments">Its command line, from the name of the command or tool on.</param>
 internal sealed record RunningServer(int Pid, bool IsKafka, string[] Arguments)
 {
+    private static readonly string?[] OwnFiles =
+        [ClusterProcess.OwnProgram, $"{ClusterProcess.OwnProgram}.dll", Environment.ProcessPath];
+
     public static IEnumerable<RunningServer> All() => OperatingSystem.IsLinux()
         ? Directory.GetDirectories("/proc")
             .Select(path => int.TryParse(Path.GetFileName(path), out var pid) ? Of(pid) : null).OfType<RunningServer>()
@@ -19,10 +22,13 @@ internal sealed record RunningServer(int Pid, bool IsKafka, string[] Arguments)
         var path = Arguments is ["kafka-server-start", var first, ..] ? first : ValuesOf("--config").FirstOrDefault();
         var file = path is null || BrokerImage.StandsForVariables(path)
             ? BrokerImage.Plan(Container.OfProcess()).OpenConfig()
-            : Properties.ReadFile(Path.Combine(new FileInfo($"/proc/{Pid}/cwd").LinkTarget ?? "", path));
+            : Properties.ReadFile(FullPath(Pid, path));
         foreach (var assignment in ValuesOf("--override")) file.Override(assignment);
         return file.Find(key);
     }
+
+    private static string FullPath(int pid, string path) =>
+        Path.GetFullPath(Path.Combine(new FileInfo($"/proc/{pid}/cwd").LinkTarget ?? "/", path));
 
     private IEnumerable<string> ValuesOf(string option)
     {
@@ -54,9 +60,9 @@ internal sealed record RunningServer(int Pid, bool IsKafka, string[] Arguments)
             // An upgrade may have replaced the file.
             var program = new FileInfo($"/proc/{pid}/exe").LinkTarget?.Replace(" (deleted)", "");
             var words = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0')[..^1];
-            if (Path.GetFileName(program) == "dotnet" && words.Length > 1) (program, words) = (words[1], words[1..]);
-            if (program is null || (program != ClusterProcess.OwnProgram && program != Environment.ProcessPath))
-                return [];
+            if (Path.GetFileName(program) == "dotnet" && words.Length > 1)
+                (program, words) = (FullPath(pid, words[1]), words[1..]);
+            if (program is null || !OwnFiles.Contains(program)) return [];
             return words switch
             {
                 [var link, .. var rest] when ToolNames.Find(Path.GetFileName(link)) is { } tool => [tool.Name, .. rest],
