@@ -35,6 +35,8 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, IRe
             Exposure.WarnOfListeners(settings, broker.Endpoints, log);
             foreach (var topic in topics) parts.Run(CreateAsync(broker, topic));
         }
+        if (!stop.Token.IsCancellationRequested)
+            parts.Run(ReadinessLines.OfKafkaAsync(settings, node.Broker, loggers, stop.Token));
         parts.Run(node.Failed);
         await stop.Wait(parts.Failed);
         await node.StopAsync();

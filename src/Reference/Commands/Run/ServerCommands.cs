@@ -112,6 +112,7 @@ public static class ServerCommands
                 settings, TcpNetwork.Instance, new FileDisk(settings.DataDir), new SystemClock(), loggers);
             using var admin = await OpenAdminPort(settings.AdminAddress, adminTls, () => server.Monitored, loggers);
             var run = server.RunAsync();
+            ReadinessLines.OfZooKeeper(server.ClientAddress, loggers);
             if (RuntimeFeature.IsDynamicCodeCompiled)
                 new Thread(() => JitWarmUp.Run())
                 {
