@@ -96,7 +96,7 @@ internal sealed class NodeStorage(BrokerSettings settings, Func<string, IDisk> f
             disk.CreateFolder("");
             NodeFile.Replace(disk, Bootstrap, $"{string.Join('\n', lines.Prepend("version=1"))}\n");
             if (users.Count > 0) disk.KeepPrivate(Bootstrap);
-            new MetaProperties(settings.BrokerId, cluster, LogDirs.NewId()).CheckAndWrite(disk);
+            new MetaProperties(settings.BrokerId, cluster, LogDirs.NewId()).WriteForNode(disk);
         }
         return blank;
     }

@@ -49,9 +49,15 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
         if (stored?.ClusterId is not null && stored.ClusterId != ClusterId)
             throw new UserError($"{disk.Root} belongs to cluster {stored.ClusterId} by its {Name}, but the ensemble "
                 + $"serves cluster {ClusterId}. Choose another log.dirs or zookeeper.connect");
-        if (stored != this)
-            TextFile.Replace(disk, Name, string.Create(CultureInfo.InvariantCulture,
-                $"#\n{PropertiesSyntax.Line("cluster.id", ClusterId)}\nversion=0\nbroker.id={BrokerId}\n"
-                + $"{(Directory is null ? "" : $"directory.id={Directory}\n")}"));
+        if (stored != this) TextFile.Replace(disk, Name, Text);
     }
+
+    /// <summary>Marks a blank folder of a node with <c>process.roles</c>. The line <c>node.id</c> is for scripts:
+    /// Bitnami's Helm chart takes the id from it when a pod restarts.</summary>
+    internal void WriteForNode(IDisk disk) =>
+        TextFile.Replace(disk, Name, string.Create(CultureInfo.InvariantCulture, $"{Text}node.id={BrokerId}\n"));
+
+    private string Text => string.Create(CultureInfo.InvariantCulture,
+        $"#\n{PropertiesSyntax.Line("cluster.id", ClusterId)}\nversion=0\nbroker.id={BrokerId}\n"
+        + $"{(Directory is null ? "" : $"directory.id={Directory}\n")}");
 }

@@ -42,6 +42,24 @@ public sealed class Deployment
         Assert.Equal(["groups"], programs.Select(p => p.Name).Intersect(CommandList.All.Select(c => c.Name)));
     }
 
+    [InstalledFact(Installed.Linux)]
+    public async Task The_functions_for_Bitnamis_charts_edit_a_config_file_and_limit_their_retries()
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder.At("file"), "node.id=1\nnode-id=placeholder");
+
+        var ran = await Installed.Run("bash", """
+            . "$1"; KAFKA_CONF_FILE=$2
+            kafka_server_conf_set node.id '2&'
+            replace_in_file "$2" 'place[a-z]+' a/b
+            failing() { echo "$1"; false; }
+            retry_while "failing try" 2 0 || retry_while "echo done"
+            """, "-es", Installed.InRepository("deploy/image/bitnami.sh"), folder.At("file"));
+
+        Assert.Equal("try\ntry\ndone\n", Operator.AssertSuccess(ran));
+        Assert.Equal("node-id=a/b\nnode.id=2&\n", File.ReadAllText(folder.At("file")));
+    }
+
     [Fact]
     public void The_servers_accept_the_settings_for_Compose()
     {

@@ -130,6 +130,18 @@ public sealed partial class ImageTests
     }
 
     [Fact]
+    public void KAFKA_INITIAL_CONTROLLERS_FILE_names_the_voters_and_meta_properties_gets_a_node_id()
+    {
+        Mount("voters", "3@a:9093:bm90LWEtcmVhbC1mb2xkZQ,4@b:9093:bm90LWEtcmVhbC1mb2xkZg\n");
+        var settings = Started(Of("KAFKA_CFG_PROCESS_ROLES=broker,controller|KAFKA_CFG_NODE_ID=3"
+            + "|KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=a:9093,b:9093"
+            + $"|KAFKA_INITIAL_CONTROLLERS_FILE={_root.At("voters")}"));
+
+        Assert.Equal("3@a:9093,4@b:9093", string.Join(',', new NodeStorage(settings).Open().Settings.Node!.Voters));
+        Assert.Contains("node.id=3", File.ReadLines(Path.Combine(settings.LogDir, "meta.properties")));
+    }
+
+    [Fact]
     public void KAFKA_CLIENT_USERS_configures_SASL_users_without_adding_Bitnamis_default_user()
     {
         Mount("secret", "a\"\\,b\n");

@@ -136,15 +136,7 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
             (Value(name) ?? "").Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries);
     }
 
-    /// <summary>Reads a variable, or the file that its <c>_FILE</c> variant names.</summary>
-    private string? Value(string name)
-    {
-        var (value, path) = (Given(name), Given($"{name}_FILE"));
-        if (path is not null && !File.Exists(path)) variables.Refuse($"{name}_FILE", "it must name a file");
-        return File.Exists(path) ? File.ReadAllText(path).TrimEnd('\r', '\n') : value;
-
-        string? Given(string one) => (variables.Take(one) ?? variables.Peek(one)) is [_, ..] set ? set : null;
-    }
+    private string? Value(string name) => variables.TakeOrRead(name);
 
     private string? Mounted(string name) =>
         Folders.Select(folder => variables.PathOf($"{folder}/{name}")).FirstOrDefault(File.Exists);

@@ -84,7 +84,8 @@ internal static partial class BrokerImage
     private static string NameOf(KafkaImage images) => $"the image of {images}".Replace(", ", " or ");
 
     private static bool IsForScripts(string name) => name.StartsWith($"{Prefix}CREATE_TOPICS", StringComparison.Ordinal)
-        || name is "KAFKA_CLUSTER_ID" or "KAFKA_INITIAL_CONTROLLERS" or "KAFKA_ENABLE_KRAFT"
+        || name.StartsWith($"{Prefix}INITIAL_CONTROLLERS", StringComparison.Ordinal)
+        || name is "KAFKA_CLUSTER_ID" or "KAFKA_ENABLE_KRAFT"
         || BitnamiSecurity.Variables().IsMatch(name);
 
     private static string? MountedFile(ImageVariables variables) =>
@@ -161,7 +162,7 @@ internal static partial class BrokerImage
         var cluster = images.HasFlag(KafkaImage.Confluent) ? Take("CLUSTER_ID") : null;
         if (cluster is not null || !images.HasFlag(KafkaImage.Bitnami)) return new(cluster);
         return new(Take("KAFKA_CLUSTER_ID") ?? Take("KAFKA_KRAFT_CLUSTER_ID"), StoredClusterWins: true,
-            Take("KAFKA_INITIAL_CONTROLLERS"));
+            variables.TakeOrRead("KAFKA_INITIAL_CONTROLLERS"));
 
         string? Take(string name) => variables.Take(name)?.Trim() is [_, ..] value ? value : null;
     }

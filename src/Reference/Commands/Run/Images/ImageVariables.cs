@@ -66,6 +66,16 @@ internal sealed partial class ImageVariables(Container container)
 
     public string? Take(string name) => _left.Remove(name) ? _all[name] : null;
 
+    /// <summary>Takes a variable, or reads the file that its <c>_FILE</c> variant names, as Bitnami does.</summary>
+    public string? TakeOrRead(string name)
+    {
+        var (value, path) = (Given(name), Given($"{name}_FILE"));
+        if (path is not null && !File.Exists(path)) Refuse($"{name}_FILE", "it must name a file");
+        return File.Exists(path) ? File.ReadAllText(path).TrimEnd('\r', '\n') : value;
+
+        string? Given(string one) => (Take(one) ?? Peek(one)) is [_, ..] set ? set : null;
+    }
+
     /// <summary>Takes a value that the usual images write into a properties file, where backslashes count.</summary>
     public string TakeProperty(string name)
     {
@@ -112,7 +122,7 @@ internal sealed partial class ImageVariables(Container container)
     private static partial Regex OfLogging();
 
     [GeneratedRegex("^(CONFLUENT_|BITNAMI_|ALLOW_|CLUSTER_ID$|ZOO_HC_|ZOOKEEPER_SASL_ENABLED$|CUSTOM_INIT_"
-        + "|[A-Z]+_(VERSION|HOME|DEBUG|CUB_.*|KRAFT_CLUSTER_ID)$)")]
+        + "|[A-Z]+_(VERSION|HOME|DEBUG|CUB_.*|KRAFT_(CLUSTER_ID|BOOTSTRAP_SCRAM_USERS))$)")]
     private static partial Regex OfScripts();
 
     /// <summary>Kubernetes sets these for a service whose name begins with kafka or zookeeper.</summary>
