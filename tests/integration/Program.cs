@@ -1,4 +1,5 @@
 using Reference.Integration.Clients.Groups;
+using Reference.Integration.Operating.Containers;
 using Reference.Integration.Platforms;
 using Reference.Integration.Release;
 using Reference.Integration.Transactions;
@@ -9,6 +10,7 @@ return args switch
     [Processors.Confluent, var bootstrap, var name, var instance] => Processors.RunConfluent(bootstrap, name, instance),
     [Processors.Streamiz, var bootstrap, var name, var instance] =>
         await Processors.RunStreamizAsync(bootstrap, name, instance),
+    [DotnetModule.Command] => await DotnetModule.RunAsync(),
     [OwnRunner.Command, .. var classes] => OwnRunner.Run(typeof(OwnRunner).Assembly, classes),
     [Recording.Command, var commit] => await Recording.MakeAsync(commit),
     _ => throw new ArgumentException($"{Recording.Command} COMMIT; the tests themselves are run by dotnet test"),

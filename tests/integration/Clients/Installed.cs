@@ -47,7 +47,8 @@ internal static class Installed
     public const string Qemu = "/usr/bin/qemu-aarch64-static", ArmLibraries = "/usr/aarch64-linux-gnu";
     public const string Actionlint = "artifacts/actionlint/bin/actionlint";
     public const string Compose = "/usr/bin/docker-compose";
-    public const string Buildah = "/usr/bin/buildah", Crun = "/usr/bin/crun";
+    public const string Podman = "/usr/bin/podman";
+    public const string Testcontainers = "tests/integration/Operating/Containers", NewNode = "artifacts/node/bin/node";
     public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
@@ -56,8 +57,14 @@ internal static class Installed
     /// missing.</summary>
     public static string? SkipReason(string client) => client switch
     {
-        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine or Buildah or Crun =>
+        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
+        Podman => File.Exists(client) && Environment.IsPrivilegedProcess
+            ? SkipReason(Cmake) ?? SkipReason(StaticOpenSsl) ?? SkipReason(Compose) ?? SkipReason(Kcat)
+            : "this test needs root, and podman with its network (.ci/run nightly installs that)",
+        Testcontainers => File.Exists(InRepository(NewNode)) && Directory.Exists(InRepository($"{client}/node_modules"))
+            ? null
+            : "Testcontainers for Node isn't installed (.ci/run nightly does that)",
         Linux => OperatingSystem.IsLinux() ? null : "only Linux has what this tests",
         Qemu => File.Exists(Qemu) && File.Exists($"{ArmLibraries}/lib/libstdc++.so.6")
             ? null

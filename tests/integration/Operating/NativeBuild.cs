@@ -18,6 +18,9 @@ public sealed class NativeBuild : IDisposable
     private static TemporaryFolder? _folder;
     private static Task<BufferedCommandResult>? _publishing;
 
+    private readonly TemporaryFolder _staticFolder = new();
+    private Task<BufferedCommandResult>? _publishingStatic;
+
     /// <summary>Starts to compile the program to a native executable. Most tests of real processes wait for that, so
     /// it goes before the systematic tests. Later calls return the same task.</summary>
     public static Task<BufferedCommandResult> Start() => _publishing ??=
@@ -42,19 +45,21 @@ public sealed class NativeBuild : IDisposable
         return Assert.Single(Directory.GetFileSystemEntries(_folder!.Path));
     }
 
-    /// <summary>Builds the static executable, and returns its path. It waits for the other build, whose compiled code
-    /// it links again, with clang if that is installed.</summary>
-    public async Task<string> StaticFileAsync(string folder)
+    /// <summary>Builds the static executable and the image's files, and returns the executable's path. It waits for the
+    /// other build, whose compiled code it links again, with clang if that is installed.</summary>
+    public async Task<string> StaticFileAsync()
     {
         await FileAsync();
-        Operator.AssertSuccess(await PublishAsync(folder, "-p:StaticExecutable=true"));
-        return Assert.Single(Directory.GetFileSystemEntries(folder));
+        Operator.AssertSuccess(
+            await (_publishingStatic ??= PublishAsync(_staticFolder.Path, "-p:StaticExecutable=true")));
+        return Assert.Single(Directory.GetFileSystemEntries(_staticFolder.Path));
     }
 
     public void Dispose()
     {
         _publishing?.Wait();
         _folder?.Dispose();
+        _staticFolder.Dispose();
     }
 
     private static async Task<BufferedCommandResult> PublishAsync(string folder, params string[] options)

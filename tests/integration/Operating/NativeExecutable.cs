@@ -56,22 +56,10 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
     [Trait("Tier", "Nightly")]
     public async Task A_static_cluster_is_secured_without_any_shared_library()
     {
-        var program = await build.StaticFileAsync(_folder.At("static"));
+        var program = await build.StaticFileAsync();
         var mapped = await Tls.SecuredLocalCluster.ServesAsync(program, _folder.At("cluster"));
         Assert.Contains(program, mapped);
         Assert.DoesNotMatch(@"\.so\b", mapped);
-    }
-
-    [InstalledFact(Installed.Gcc, Installed.Cmake, Installed.StaticOpenSsl, Installed.Buildah, Installed.Crun)]
-    [Trait("Tier", "Nightly")]
-    public async Task Compose_files_for_the_usual_images_run_on_ours_and_keep_their_data()
-    {
-        await build.StaticFileAsync(_folder.At("static"));
-        var folder = Installed.InRepository("tests/integration/Operating/Compose");
-        Operator.AssertSuccess(await Installed.Run($"{folder}/unpack.sh", "", _folder.At("image")));
-        foreach (var file in Directory.GetFiles(folder, "*.yaml"))
-            Operator.AssertSuccess(
-                await Installed.Run(Installed.Python, "", $"{folder}/run.py", _folder.At("image"), file, "--again"));
     }
 
     [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]

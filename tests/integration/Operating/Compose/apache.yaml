@@ -1,4 +1,6 @@
 # A controller and a broker apart, and a node without variables.
+x-brokers: ["broker:19092", "localhost:9092"]
+volumes: {metadata: {}, records: {}, alone: {}}
 services:
   controller:
     image: apache/kafka:4.0.0
@@ -13,6 +15,7 @@ services:
       KAFKA_LISTENERS: CONTROLLER://:9093
     healthcheck:
       test: /opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-controller localhost:9093 describe --status
+      retries: 100
   broker:
     image: apache/kafka:4.0.0
     depends_on: {controller: {condition: service_healthy}}

@@ -1,9 +1,12 @@
 # Bitnami's own variables for logins, also at the controller.
 x-client: [security.protocol=SASL_PLAINTEXT, sasl.mechanism=SCRAM-SHA-256, sasl.username=ann, sasl.password=first]
+x-brokers: ["kafka:9092"]
+volumes: {records: {}}
 services:
   kafka:
     image: bitnami/kafka:3.9
     volumes: ["records:/bitnami"]
+    healthcheck: {test: "nc -z localhost 9092"}
     environment:
       - KAFKA_CFG_NODE_ID=0
       - KAFKA_CFG_PROCESS_ROLES=controller,broker

@@ -1,3 +1,5 @@
+x-brokers: ["localhost:9092"]
+volumes: {znodes: {}, records: {}}
 services:
   zookeeper:
     image: wurstmeister/zookeeper

@@ -1,4 +1,6 @@
 x-servers: &servers server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181
+x-ensemble: [zoo1, zoo2, zoo3]
+volumes: {one: {}, three-log: {}}
 services:
   zoo1:
     image: zookeeper:3.9
@@ -16,3 +18,4 @@ services:
     image: zookeeper:3.9
     environment: {ZOO_MY_ID: 3, ZOO_SERVERS: *servers}
     volumes: ["three-log:/datalog"]
+    healthcheck: {test: "echo srvr | nc localhost 2181 | grep Mode"}

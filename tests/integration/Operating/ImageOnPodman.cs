@@ -1,0 +1,35 @@
+using Reference.Integration.Clients;
+using Reference.Integration.Operating.Containers;
+
+namespace Reference.Integration.Operating;
+
+/// <summary>Runs our image in place of the usual ones, through Docker's API. Each test has its own podman service.
+/// </summary>
+[Collection(NativeBuild.Name), Trait("Tier", "Nightly")]
+public sealed class ImageOnPodman(NativeBuild build)
+{
+    private static readonly string Scripts = Installed.InRepository(Installed.Testcontainers);
+
+    [InstalledTheory(Installed.Podman), InlineData("apache"), InlineData("bitnami"), InlineData("bitnami-charts")]
+    [InlineData("confluent"), InlineData("wurstmeister"), InlineData("zookeeper")]
+    public Task A_compose_file_for_another_image_gets_healthy_and_keeps_its_data(string name) =>
+        AssertSucceeds("compose-file.py", $"{Scripts}/../Compose/{name}.yaml");
+
+    [InstalledFact(Installed.Podman)]
+    public Task Testcontainers_for_dotnet_works_in_each_mode() =>
+        AssertSucceeds("dotnet", typeof(DotnetModule).Assembly.Location, DotnetModule.Command);
+
+    [InstalledFact(Installed.Podman, Installed.Testcontainers)]
+    public Task Testcontainers_for_Node_works_in_each_mode() =>
+        AssertSucceeds(Installed.InRepository(Installed.NewNode), $"{Scripts}/node-module.mjs");
+
+    [InstalledFact(Installed.Podman)]
+    public Task Emulations_of_Testcontainers_for_Java_Go_and_Python_work_in_each_mode() =>
+        AssertSucceeds("emulated-modules.py");
+
+    private async Task AssertSucceeds(params string[] command)
+    {
+        await build.StaticFileAsync();
+        Operator.AssertSuccess(await Installed.Run($"{Scripts}/engine.sh", "", command));
+    }
+}
