@@ -28,8 +28,10 @@ public partial class Coordinator
     {
         if (!s.Groups.TryGetValue(i.Group, out var group)) return Refuse(s, i, GroupError.UnknownMemberId);
         if (FenceGeneration(group, i.Member, i.Instance, i.Generation) is { } error) return Refuse(s, i, error);
+        // A group that has just turned classic has no protocol yet, and this error would end a consumer.
         if ((i.ProtocolType ?? group.ProtocolType) != group.ProtocolType
-            || (i.Protocol ?? group.Protocol) != group.Protocol) return Refuse(s, i, GroupError.InconsistentProtocol);
+            || (group.Protocol is not null && (i.Protocol ?? group.Protocol) != group.Protocol))
+            return Refuse(s, i, GroupError.InconsistentProtocol);
         if (group.Phase == GroupPhase.PreparingRebalance) return Refuse(s, i, GroupError.RebalanceInProgress);
 
         var member = group.Members[i.Member];

@@ -244,6 +244,8 @@ public class ConsumerGroupTests
         FailOver();
         Assert.IsType<ClassicGroup>(_group.Group.Kind);
         Assert.Equal(RebalanceInProgress, ClassicBeat(epoch));
+        var late = new SyncRequested(0, Name, epoch, "old", null, Group.ByName<Opaque>(), 0) { Protocol = "range" };
+        Assert.Equal(RebalanceInProgress, Ask(late).Error);
         Assert.Equal("old", ClassicJoin("old", 0).Leader);
         Ask(new SyncRequested(0, Name, epoch + 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0, 1)), 0));
         FailOver();
