@@ -29,7 +29,7 @@ public sealed class KafkaConformance : IDisposable
     public async Task The_recorded_answers_of_Kafka_4_3_differ_only_in_known_departures()
     {
         var file = Installed.InRepository("tests/integration/Conformance/kafka-4.3.json.gz");
-        var report = await ConformAsync(ExitCodes.Success, file, $"--parallel 4 {Patience}");
+        var report = await ConformAsync(ExitCodes.Success, file, "--timeout 30");
 
         // On a busy machine, a few conversations end early.
         var recorded = Recording.Load(file).Conversations.Values.Sum(all => all.Count(one => !one.IsWaiting));

@@ -13,6 +13,9 @@ internal sealed partial class KafkaConversation
 {
     private const int MaxDelayed = 4;
 
+    /// <summary>Longer than the default of <c>group.initial.rebalance.delay.ms</c>.</summary>
+    private const int FirstJoinMs = 4500;
+
     private readonly List<Delayed> _delayed = [];
     private string? _leader, _onlyId;
     private bool _hasLostLeader;
@@ -176,7 +179,9 @@ internal sealed partial class KafkaConversation
             await Task.WhenAny(request.Response, Task.Delay(kind == ExchangeKind.Write ? Grace : Grace / 4));
             Run.Stop.ThrowIfCancellationRequested();
             if (request.Response.IsCompleted || Expected is { IsWaiting: false }) continue;
-            if (((await DescribeGroupAsync())?.State ?? request.WaitsIn) == request.WaitsIn) break;
+            if (await DescribeGroupAsync() is not { } group) break;
+            var isFirst = kind == ExchangeKind.Write && group.Members is [_] && clock.ElapsedMilliseconds < FirstJoinMs;
+            if (group.State == request.WaitsIn && !isFirst) break;
         }
         var isAnswered = request.Response.IsCompleted && _delayed.Remove(request);
         await NoteAsync(kind, request.Api, text, isAnswered ? await request.Take() : Exchange.NothingYet);

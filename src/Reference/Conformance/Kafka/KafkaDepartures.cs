@@ -33,7 +33,7 @@ internal static class KafkaDepartures
     private static Departure[] OfTopics() =>
     [
         new("CTRL-TOPIC-6", "older settings", d => d is { Ours: NoError, Theirs: "INVALID_CONFIG" }
-            && (d.Sent("segment.bytes") || d.Sent("message.format.version"))),
+            && (d.Sent("segment.bytes") || d.Sent("message.format.version") || d.Sent("flush.messages Value=0"))),
         new("CTRL-TOPIC-6", "spelling", d => d is { Api: "CreateTopics", Field: "Topics.Configs.Value" }
             && d.Sent($"Value={d.Theirs}}}")
             || d is { Api: "DescribeConfigs", Ours: "delete,delete", Theirs: "delete" }),
@@ -65,7 +65,8 @@ internal static class KafkaDepartures
                 || d.Sent("missing") || d.Follows("JoinGroup", "GroupInstanceId=", "missing")), ChangesState: true),
         new("GROUP-DESCRIBE-1", "describing", d => d.Api == "DescribeGroups"
             && d is { Field: "Groups.Members.Assignment", Ours: "\"\"" } && !d.Gave("State=Stable")
-            || d.Field == "Groups.Members.ClientId" && d.Follows("JoinGroup", "InstanceId=")),
+            || d is { Field: "Groups.Members.ClientId", Theirs: ['c', 'l', ..] }
+                && string.CompareOrdinal(d.Theirs, d.Ours) < 0),
         new("GROUP-JOIN-5", "abandoned requests", d => d is { Our.Kind: ExchangeKind.Arrival, Their.IsWaiting: true }
             && d.Before.Last(one => one.Kind != ExchangeKind.Arrival).Api is var cause
             && (cause == "LeaveGroup" ? d.Our.Shows("SyncGroup", "UNKNOWN_MEMBER_ID")
@@ -82,6 +83,9 @@ internal static class KafkaDepartures
                 or { Ours: "ILLEGAL_GENERATION", Theirs: "UNKNOWN_MEMBER_ID" }
             && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE") || d.Follows("DeleteTopics")
                 || d.Follows("JoinGroup", "INCONSISTENT_GROUP_PROTOCOL"))),
+        new("GROUP-DELETE-1", "deleting", d => d is { Ours: "NON_EMPTY_GROUP", Theirs: NoError } && UnusedIds(d).Any()),
+        new("GROUP-LEAVE-2", "unused ids", d => d.Follows("JoinGroup", "GenerationId=")
+            && UnusedIds(d).Any(id => d.Follows("LeaveGroup", id)), ChangesState: true),
         new("GROUP-COMMIT-1", "missing groups", d =>
             d is { Api: "OffsetCommit", Ours: "ILLEGAL_GENERATION", Theirs: "GROUP_ID_NOT_FOUND" }),
         new("GROUP-JOIN-2", "new protocols", d =>
@@ -97,10 +101,17 @@ internal static class KafkaDepartures
             || d is { Api: Beat, Field: "Assignment", Theirs: "null" } && MayBeBehind(d)
             || d is { Api: Beat, Ours: NoError, Theirs: "FENCED_MEMBER_EPOCH" } && MayBeBehind(d)
                 && d.Sent("TopicPartitions=") && !d.Sent($"MemberEpoch={MessageView.MadeUpId}")),
-        new("GROUP-ASSIGN-1", "assigning", d => d.Gave("=Assigning") && d.Follows("CreatePartitions")
-            || d.Api == "ListGroups" && d.Follows("CreatePartitions"), ChangesState: true),
+        new("GROUP-ASSIGN-1", "assigning", d => d.Follows("CreatePartitions") && d.Follows(Beat)
+            && (d.Gave("=Assigning") || d.Api == "ListGroups"
+                || d.Theirs is ['e', ..] && d.Follows("ConsumerGroupDescribe", "=Assigning")), ChangesState: true),
+        new("GROUP-ASSIGN-4", "unsubscribing", d => d is { Api: Beat } && d.Sent("SubscribedTopicNames=")
+            && d.Field.StartsWith("Assignment", StringComparison.Ordinal) && Revocations(d) > 0
+            && d.Sent($"MemberEpoch={d.Our.Answer["MemberEpoch"]} ") && !d.Sent("SubscribedTopicNames=[…a …b]")
+            && (!d.Sent("SubscribedTopicNames=[…a") || d.Follows(Beat, "…b]")), ChangesState: true),
+        new("GROUP-MIGRATE-4", "downgrades", d => IsMixed(d) && d.Field.Contains("Assignment", StringComparison.Ordinal)
+            && (d.Follows(Beat, "MemberEpoch=-1}") || d.Follows("LeaveGroup")), ChangesState: true),
         new("GROUP-ASSIGN-4", "revoking twice", d => d.Field.Contains("Assignment", StringComparison.Ordinal)
-            && HasRevokedTwice(d), ChangesState: true),
+            && Revocations(d) > 1, ChangesState: true),
         new("GROUP-CONSUMER-3", "small changes", d => d is { Field: "Groups.Members.RackId", Ours: "null" }),
         new("GROUP-CONSUMER-7", "leaving twice", d =>
             d is { Api: "LeaveGroup", Ours: "UNKNOWN_MEMBER_ID", Theirs: NoError }
@@ -149,12 +160,21 @@ internal static class KafkaDepartures
     private static bool MayBeBehind(Difference d) =>
         d.Sent("MemberEpoch=epoch ") || !d.Sent($"MemberEpoch={d.Our.Answer["MemberEpoch"]} ");
 
-    private static bool HasRevokedTwice(Difference d) => d.Before.Where(one => one.Shows(Beat, "Assignment="))
+    /// <summary>Returns how often one member has been told to give up partitions, at most.</summary>
+    private static int Revocations(Difference d) => d.Before.Where(one => one.Shows(Beat, "Assignment="))
         .GroupBy(one => $"{one.Answer["MemberId"]}", one =>
             from topic in one.Answer["Assignment"]?["TopicPartitions"]?.AsArray() ?? []
             from index in topic!["Partitions"]?.AsArray() ?? []
             select $"{topic!["TopicId"]}-{index}")
-        .Any(shares => shares.Zip(shares.Skip(1)).Count(two => two.First.Except(two.Second).Any()) > 1);
+        .Select(shares => shares.Zip(shares.Skip(1)).Count(two => two.First.Except(two.Second).Any())).Append(0).Max();
+
+    /// <summary>Returns the member ids that were given out, but are in no generation yet.</summary>
+    private static IEnumerable<string> UnusedIds(Difference d) =>
+        from one in d.Before
+        where one.Shows("JoinGroup", "MEMBER_ID_REQUIRED")
+        let id = $"MemberId={one.Answer["MemberId"]}"
+        where !d.Follows("JoinGroup", id, "GenerationId=")
+        select id;
 
     private static bool IsMixed(Difference d) => d.Follows(Beat, "Assignment=") && d.Follows("JoinGroup");
 
