@@ -73,7 +73,7 @@ internal static partial class Needs
             .ConfigureAwait(false);
         var topics = asked is null
             ? response.Topics.Where(t => rights.May(Describe, Topic, t.Name)).ToList()
-            : [.. response.Topics.Select(t => t.Name is null || MaySee(t.Name, rights) ? t : Nameless(t.TopicId))];
+            : [.. response.Topics.Select(t => TellsNothing(t) || MaySee(t.Name, rights) ? t : Nameless(t.TopicId))];
 
         if (rights.Topics.CreatesMissing
             && (rights.Version < FirstMetadataWithCreationFlag || r.AllowAutoTopicCreation))
@@ -103,6 +103,9 @@ internal static partial class Needs
         static bool IsById(MetadataTopicName t) => t.TopicId != Guid.Empty || t.Name is null;
 
         static bool IsMissing(MetadataTopic t) => t.Error == ErrorCode.UnknownTopicOrPartition;
+
+        // INVALID_REQUEST only repeats a request whose version is too old for ids, and for a null name.
+        static bool TellsNothing(MetadataTopic t) => t.Name is null || t.Error == ErrorCode.InvalidRequest;
 
         static MetadataTopic Nameless(Guid id) => new() { Name = null!, TopicId = id, Error = ErrorFor(Topic) };
     }

@@ -118,6 +118,17 @@ public sealed class PartialRights : GuardedBroker
         Assert.Empty(created.Configs!);
     }
 
+    [Theory, InlineData(null), InlineData(Secret)]
+    public async Task Metadata_11_by_id_gets_INVALID_REQUEST_even_without_rights(string? name)
+    {
+        using var alice = await Alice();
+        MetadataTopicName asked = new() { Name = name!, TopicId = (await Describe(Broker, Secret)).TopicId };
+
+        var topic = Assert.Single((await alice.Send(Apis.Metadata, new() { Topics = [asked] }, 11)).Topics);
+
+        Assert.Equal((name ?? "", InvalidRequest), (topic.Name, topic.Error));
+    }
+
     [Theory, InlineData(1), InlineData(12)]
     public async Task Topic_auto_creation_needs_the_Create_ACL(short version)
     {
