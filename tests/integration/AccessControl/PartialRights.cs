@@ -185,7 +185,8 @@ public sealed class PartialRights : GuardedBroker
     public async Task Responses_name_the_operations_that_the_client_may_do()
     {
         using var alice = await Alice(Allow("alice", To.Read, On.Topic, Topic),
-            Allow("alice", To.Delete, On.Group, "*"), Allow("alice", To.IdempotentWrite, On.Cluster, Cluster));
+            Allow("alice", To.Delete, On.Group, "*"), Allow("alice", To.DescribeConfigs, On.Group, "*"),
+            Allow("alice", To.IdempotentWrite, On.Cluster, Cluster));
         var request = Asking(Topic);
         (request.IncludeTopicAuthorizedOperations, request.IncludeClusterAuthorizedOperations) = (true, true);
 
@@ -197,7 +198,7 @@ public sealed class PartialRights : GuardedBroker
 
         Assert.Equal(Bits(To.Read, To.Describe), metadata.Topics[0].TopicAuthorizedOperations);
         Assert.Equal(0, metadata.ClusterAuthorizedOperations);
-        Assert.Equal(Bits(To.Delete, To.Describe), groups.Groups[0].AuthorizedOperations);
+        Assert.Equal(Bits(To.Delete, To.Describe, To.DescribeConfigs), groups.Groups[0].AuthorizedOperations);
         Assert.Equal(Bits(To.Alter, To.Describe, To.IdempotentWrite), cluster.ClusterAuthorizedOperations);
 
         static int Bits(params To[] operations) => operations.Sum(operation => 1 << (int)operation);

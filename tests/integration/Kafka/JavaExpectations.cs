@@ -31,6 +31,17 @@ public sealed class JavaExpectations : TransactionalBroker
             .Topics.SelectMany(t => t.Partitions, (_, p) => p.Offset);
     }
 
+    [Fact]
+    public async Task DeleteTopics_refuses_a_topic_that_it_names_twice()
+    {
+        await Begin();
+
+        var deleted = await Broker.Send(Apis.DeleteTopics, new() { Names = [Topic, Topic], TimeoutMs = 60_000 }, 5);
+
+        Assert.Equal(ErrorCode.InvalidRequest, Assert.Single(deleted.Topics).Error);
+        Assert.Equal(ErrorCode.None, (await Describe(Broker, Topic)).Error);
+    }
+
     [Fact, Trait("Rule", "GROUP-LOAD-2"), Trait("Rule", "TXN-LOAD-1")]
     public async Task Coordinators_serve_again_after_their_topics_were_deleted()
     {

@@ -96,14 +96,15 @@ public sealed class ControllerPortTests : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-NODE-7"), Trait("Tier", "Full")]
-    public async Task Only_an_admitted_principal_changes_ACLs_through_the_controller_listener()
+    public async Task Only_an_admitted_principal_with_the_right_changes_ACLs_through_the_controller_listener()
     {
         _nodes.Write(1, "broker,controller",
-            [_nodes.Voters(1), .. Login("node", "a"), Authorizer, "super.users=User:admin;User:node;User:ANONYMOUS"]);
+            [_nodes.Voters(1), .. Login("node", "a"), Authorizer, "super.users=User:admin;User:ANONYMOUS"]);
         await _nodes.RunAsync(1);
 
         Assert.Contains("User:ann", await NodeFiles.Run(AddAs("admin", "b")));
         Assert.Contains("doesn't serve", (await NodeFiles.TryRun(AddAs("ann", "c"))).StandardError);
+        Assert.Contains("ClusterAuthorizationException", (await NodeFiles.TryRun(AddAs("node", "a"))).StandardError);
 
         string AddAs(string user, string password)
         {

@@ -87,6 +87,16 @@ public class KeptAndDropped
         Assert.Equal(6, (await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, -1, "next"))).BaseOffset);
     }
 
+    [Fact, Trait("Rule", "REPL-READ-3")]
+    public async Task DeleteRecords_works_with_an_empty_cleanup_policy()
+    {
+        await using var all = await ThreeBrokers(checkMs: 20, ("cleanup.policy", ""));
+        using var leader = await all.Connect(1);
+        await Fill(leader, 3);
+        Assert.Equal(ErrorCode.None, (await Delete(leader, 6)).Error);
+        await BrokersOnLoopback.Until(() => All.All(id => all.Brokers[id].LogOf(T0) is { Size: 0, StartOffset: 6 }));
+    }
+
     [Fact, Trait("Rule", "LOG-COMPACT-1")]
     public async Task Every_replica_of_a_compacted_topic_keeps_the_latest_record_of_each_key()
     {

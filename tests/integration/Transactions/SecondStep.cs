@@ -93,6 +93,30 @@ public sealed class SecondStep : TransactionalBroker
         Assert.Equal(None, await Send(next));
     }
 
+    [Fact, Trait("Rule", "TXN-TIMEOUT-1"), Trait("Rule", "TXN-END-2")]
+    public async Task After_a_timeout_the_next_coordinator_lets_the_producer_abort_but_neither_write_nor_commit()
+    {
+        await BeginAlone("transaction.abort.timed.out.transaction.cleanup.interval.ms=10");
+        var granted = await Init(timeoutMs: 1);
+        ProducerIdentity first = new(granted.ProducerId, granted.ProducerEpoch);
+        await Add(granted, Topic);
+        await UntilState("CompleteAbort");
+        await Restart();
+        _leader = Broker;
+
+        Assert.Equal((InvalidProducerEpoch, InvalidProducerEpoch), (await Send(first), await CommitOffset(first)));
+        Assert.Equal(InvalidTxnState, (await End(first, commit: true)).Error);
+        Assert.Equal((None, first with { Epoch = 1 }), await End(first, commit: false));
+    }
+
+    [Fact, Trait("Rule", "TXN-ADD-2")]
+    public async Task TxnOffsetCommit_for_an_unknown_topic_opens_no_transaction()
+    {
+        await BeginAlone();
+        Assert.Equal(UnknownTopicOrPartition, await CommitOffset(await Identity(), "missing"));
+        Assert.Equal("Empty", (await Describe()).State);
+    }
+
     private async Task BeginAlone(params string[] settings)
     {
         await Begin(settings);
@@ -145,13 +169,13 @@ public sealed class SecondStep : TransactionalBroker
         return (ended.Error, new(ended.ProducerId, ended.ProducerEpoch));
     }
 
-    private async Task<ErrorCode> CommitOffset(ProducerIdentity producer) =>
+    private async Task<ErrorCode> CommitOffset(ProducerIdentity producer, string topic = Topic) =>
         (await Broker.Send(Apis.TxnOffsetCommit, new()
         {
             TransactionalId = Id,
             GroupId = Group,
             ProducerId = producer.Id,
             ProducerEpoch = producer.Epoch,
-            Topics = [new() { Name = Topic, Partitions = [new() { Offset = 5 }] }],
+            Topics = [new() { Name = topic, Partitions = [new() { Offset = 5 }] }],
         }, 5)).Topics[0].Partitions[0].Error;
 }

@@ -27,6 +27,7 @@ public class ConfigChangesTests
     {
         var values = Apply(
             Change("retention.ms", ConfigOperation.Delete),
+            Change("unknown", ConfigOperation.Delete),
             Change("flush.messages", ConfigOperation.Set, "1")).Settings.Values;
         Assert.Equal([("cleanup.policy", "compact"), ("flush.messages", "1")], values.Select(v => (v.Key, v.Value)));
     }

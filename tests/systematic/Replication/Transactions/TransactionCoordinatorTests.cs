@@ -172,6 +172,7 @@ public sealed class TransactionCoordinatorTests
         Assert.Equal(InvalidTxnState, Ask(abort with { Commit = true }));
         Take(abort, Written);
         Assert.Equal((new(7, 1), CompleteAbort), (Replied.Producer, Stored!.Phase));
+        Assert.Equal(abort.NowMs, Stored.StartedMs);
         Assert.Equal((None, InvalidTxnState), (Ask(abort), Ask(abort with { Commit = true })));
 
         Take(Add(A) with { Producer = new(7, 1) }, Written);
