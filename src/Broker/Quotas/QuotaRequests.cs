@@ -62,8 +62,8 @@ internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts account
         if (components.FirstOrDefault(c => c.EntityType is not (User or ClientId or Ip or "")) is { } unknown)
             return (ErrorCode.UnsupportedVersion, UnknownType(unknown.EntityType));
         if (components.Any(c => c is not ({ MatchType: QuotaComponent.Exact, Match: not null }
-            or { MatchType: QuotaComponent.Default or QuotaComponent.Any })))
-            return (ErrorCode.InvalidRequest, "A component must match a name, the default entry or any entry.");
+            or { MatchType: QuotaComponent.Default or QuotaComponent.Any, Match: null })))
+            return (ErrorCode.InvalidRequest, "A component matches either a name, the default entry or any entry.");
         var why = RefuseTypes([.. components.Select(c => c.EntityType)]);
         return why is null ? null : (ErrorCode.InvalidRequest, why);
     }
@@ -71,10 +71,13 @@ internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts account
     public async Task<AlterClientQuotasResponse> AlterAsync(AlterClientQuotasRequest request)
     {
         var whys = Array.ConvertAll(request.Entries, e => Refuse(e.Entity) ?? Refuse(e.Ops, EntityOf(e.Entity)));
-        var edits = request.Entries.Where((_, i) => whys[i] is null && !request.ValidateOnly)
-            .GroupBy(entry => EntityOf(entry.Entity), entry => entry.Ops)
+        var valid = request.Entries.Index().Where(e => whys[e.Index] is null).ToLookup(e => EntityOf(e.Item.Entity));
+        foreach (var (i, _) in valid.Where(entity => entity.Count() > 1).SelectMany(entity => entity))
+            whys[i] = "Each entity may occur only once.";
+        var edits = valid.Where(entity => entity.Count() == 1 && !request.ValidateOnly)
             .ToDictionary(entity => entity.Key, entity => new ConfigEdit(StoredQuotas.PathOf(entity.Key),
-                config => entity.SelectMany(ops => ops)
+                // A user's znode also holds passwords, which no quota's removal may touch.
+                config => entity.Single().Item.Ops.Where(op => StoredQuotas.KindOf(op.Key) is not null)
                     .Aggregate(config, (c, op) => op.Remove ? c.Remove(op.Key) : c.SetItem(op.Key, Spell(op)))));
         await cluster.AlterSettingsAsync(edits.Values).ConfigureAwait(false);
         return new() { Entries = [.. request.Entries.Zip(whys, ResultOf)] };
@@ -116,11 +119,10 @@ internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts account
     private static string? Refuse(QuotaOperation[] operations, QuotaEntity entity)
     {
         var allowed = StoredQuotas.Keys.Where(key => StoredQuotas.Fits(entity, StoredQuotas.KindOf(key)!.Value));
-        foreach (var op in operations)
+        foreach (var op in operations.Where(op => !op.Remove))
         {
             if (!allowed.Contains(op.Key))
                 return $"Invalid configuration key {Cut(op.Key)}. This entity has {string.Join(", ", allowed)}.";
-            if (op.Remove) continue;
             if (!(op.Value > 0 && op.Value <= long.MaxValue)) return $"The quota {op.Key} must be greater than 0.";
             if (StoredQuotas.IsWhole(StoredQuotas.KindOf(op.Key)!.Value) && !double.IsInteger(op.Value))
                 return $"The quota {op.Key} must be a whole number.";

@@ -25,6 +25,7 @@ public sealed class StoredQuotaTests
         await it.SetAsync("user=never", "producer_byte_rate", 1, validate: true);
         await it.SetAsync("user=gone", "producer_byte_rate", 1);
         await it.SetAsync("user=gone", "producer_byte_rate", null);
+        Assert.Equal(ErrorCode.None, (await it.SetAsync("user=a", "other", null)).Error);
 
         const string A = "user=a producer_byte_rate=1000000000000 consumer_byte_rate=7";
         const string B = "user=CN=b/* ü,client-id request_percentage=0.5";
@@ -94,8 +95,19 @@ public sealed class StoredQuotaTests
             Assert.Contains(cause, result.ErrorMessage);
         }
 
+        var entry = new QuotaAlteration
+        {
+            Entity = [new() { EntityType = "user", EntityName = "a" }],
+            Ops = [new() { Key = "producer_byte_rate", Value = 1 }],
+        };
+        var twice = await it.Admin.Send(Apis.AlterClientQuotas, new() { Entries = [entry, entry] });
+        Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.InvalidRequest], twice.Entries.Select(one => one.Error));
+
         Assert.Empty((await it.Admin.Send(Apis.DescribeClientQuotas, new())).Entries!);
-        var nameless = new DescribeClientQuotasRequest { Components = [new() { EntityType = "user" }] };
-        Assert.Equal(ErrorCode.InvalidRequest, (await it.Admin.Send(Apis.DescribeClientQuotas, nameless)).Error);
+        QuotaComponent[] wrong =
+            [new() { EntityType = "user" }, new() { EntityType = "user", MatchType = QuotaComponent.Any, Match = "a" }];
+        foreach (var component in wrong)
+            Assert.Equal(ErrorCode.InvalidRequest,
+                (await it.Admin.Send(Apis.DescribeClientQuotas, new() { Components = [component] })).Error);
     }
 }
