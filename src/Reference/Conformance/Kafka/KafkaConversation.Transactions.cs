@@ -30,6 +30,7 @@ internal sealed partial class KafkaConversation
     private Task TransactAsync() => OneOfAsync((7, ProduceInSequenceAsync), (6, EndTransactionAsync),
         (2, RestartProducerAsync), (1, AddToTransactionAsync), (3, DescribeTransactionsAsync));
 
+    /// <summary>In some conversations, producer 2 begins without InitProducerId.</summary>
     private async Task<Producer> ProducerAsync()
     {
         var number = Any(0, 0, 0, 0, 0, 0, 2, HasTrait(5, 3) ? 1 : 0);
@@ -37,6 +38,7 @@ internal sealed partial class KafkaConversation
         if (!Serves(Apis.InitProducerId)) throw new NotServed();
         var id = _theme == Theme.Idempotence ? null : $"{Run.Prefix}tx{number / 2}";
         var producer = _producers[number] = new(id, id is null ? Home : await CoordinatorAsync(id, type: 1));
+        if (number == 2 && HasTrait(22, 3)) return producer;
         await PrepareAsync(number, () =>
             InitAsync(producer, (-1, -1), TimesOut && number == 0 ? ShortTransactionMs : LongTransactionMs));
         return producer;
@@ -53,6 +55,7 @@ internal sealed partial class KafkaConversation
         else await InitAsync(producer,
             Mostly(Any(ClaimOf(producer), (-1L, (short)-1)), (producer.Id, (short)-1), (-1L, (short)0)),
             Mostly(LongTransactionMs, 0, -1, int.MaxValue));
+        if (OneIn(4)) await RepeatAsync();
     }
 
     private Task InitAsync(Producer producer, (long Id, short Epoch) old, int timeoutMs)
@@ -170,6 +173,23 @@ internal sealed partial class KafkaConversation
             if (ended.Error != ErrorCode.None) return;
             producer.Added.Clear();
             if (ended.ProducerEpoch > producer.Epoch) producer.Begin(ended.ProducerId, ended.ProducerEpoch);
+        });
+    }
+
+    /// <summary>Aborts as an operator does, for a producer whose markers no coordinator writes.</summary>
+    private async Task WriteMarkerAsync()
+    {
+        var (producer, (topic, partitions, leader)) = (await ProducerAsync(), await PartitionsAsync());
+        var (id, epoch) = ClaimOf(producer);
+        await AskAsync(leader, Apis.WriteTxnMarkers, new()
+        {
+            Markers = [new()
+            {
+                ProducerId = id,
+                ProducerEpoch = epoch,
+                CoordinatorEpoch = Any(1, 1, 0),
+                Topics = [new() { Name = topic.Name, Partitions = partitions }],
+            }],
         });
     }
 

@@ -39,7 +39,7 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
                 Theme.FetchSessions => [(5, ProduceAsync), (12, FetchInSessionAsync), (1, DeleteRecordsAsync)],
                 Theme.Idempotence =>
                     [(12, ProduceInSequenceAsync), (4, RepeatAsync), (2, RestartProducerAsync), (4, ReadAsync),
-                        (1, DeleteRecordsAsync)],
+                        (1, DeleteRecordsAsync), (1, WriteMarkerAsync)],
                 Theme.Transactions => [(14, TransactAsync), (2, RepeatAsync), (4, ReadAsync)],
                 Theme.TransactionalOffsets =>
                     [(6, CommitInTransactionAsync), (3, EndTransactionAsync), (2, TransactAsync), (1, RepeatAsync),
@@ -50,7 +50,8 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
                     [(14, ActAsConsumerAsync), (4, UseOffsetsAsync), (3, ManageGroupAsync), (1, RepeatAsync)],
                 Theme.MixedGroup =>
                     [(10, ActAsClassicAsync), (6, ActAsConsumerAsync), (2, UseOffsetsAsync), (3, ManageGroupAsync)],
-                _ => [(16, ManageTopicsAsync), (2, ProduceAsync), (2, ReadAsync), (3, UseOffsetsAsync)],
+                _ => [(16, ManageTopicsAsync), (6, AskAboutClusterAsync), (2, ProduceAsync), (2, ReadAsync),
+                    (3, UseOffsetsAsync)],
             });
         }
         catch (NotServed)
@@ -112,7 +113,8 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
         var used = version ?? Version(api);
         var (name, text, link) = ($"{api.Key}", _view.Request(api, used, request), await Links.ToAsync(broker));
         var isRead = api.Key is ApiKey.Metadata or ApiKey.OffsetFetch or ApiKey.OffsetForLeaderEpoch or ApiKey.Heartbeat
-            or ApiKey.FindCoordinator || request is FetchRequest { SessionId: 0, SessionEpoch: -1 }
+            or ApiKey.FindCoordinator or ApiKey.AlterClientQuotas
+            || request is FetchRequest { SessionId: 0, SessionEpoch: -1 }
             || name.Contains("Describe", StringComparison.Ordinal) || name.StartsWith("List", StringComparison.Ordinal);
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(BrokerLinks.PauseAt(clock), Run.Stop))
         {

@@ -113,6 +113,10 @@ internal static class KafkaDepartures
         new("GROUP-ASSIGN-4", "revoking twice", d => d.Field.Contains("Assignment", StringComparison.Ordinal)
             && Revocations(d) > 1, ChangesState: true),
         new("GROUP-CONSUMER-3", "small changes", d => d is { Field: "Groups.Members.RackId", Ours: "null" }),
+        new("GROUP-CONSUMER-2", "changed instances", d => d.Theirs is "UNRELEASED_INSTANCE_ID" or "FENCED_INSTANCE_ID"
+            && d.Before.Where(one => one.MayHaveChanged && one.Shows(Beat, "MemberEpoch=0 InstanceId="))
+                .GroupBy(one => $"{one.Answer["MemberId"]}", one => FieldOf(one, "InstanceId"))
+                .Any(instances => instances.Distinct().Count() > 1)),
         new("GROUP-CONSUMER-7", "leaving twice", d =>
             d is { Api: "LeaveGroup", Ours: "UNKNOWN_MEMBER_ID", Theirs: NoError }
             && d.Sent("} {") && !d.Sent(MessageView.MadeUpMember) && d.Follows(Beat)),
@@ -178,6 +182,8 @@ internal static class KafkaDepartures
 
     private static bool IsMixed(Difference d) => d.Follows(Beat, "Assignment=") && d.Follows("JoinGroup");
 
-    private static string? SentField(Difference d, string name) =>
-        Array.Find(d.Our.Request.Split(' '), word => word.StartsWith($"{name}=", StringComparison.Ordinal));
+    private static string? SentField(Difference d, string name) => FieldOf(d.Our, name);
+
+    private static string? FieldOf(Exchange exchange, string name) =>
+        Array.Find(exchange.Request.Split(' '), word => word.StartsWith($"{name}=", StringComparison.Ordinal));
 }

@@ -37,6 +37,7 @@ internal sealed class KafkaProtocol : Protocol
         [ApiKey.AddOffsetsToTxn] = "TXN-ADD",
         [ApiKey.TxnOffsetCommit] = "TXN-OFFSETS GROUP-FENCE",
         [ApiKey.EndTxn] = "TXN-END",
+        [ApiKey.WriteTxnMarkers] = "REPL-TXN-5",
         [ApiKey.DescribeTransactions] = "TXN-PHASE",
         [ApiKey.ListTransactions] = "TXN-PHASE",
         [ApiKey.DescribeProducers] = "REPL-IDEM-6",
@@ -49,6 +50,14 @@ internal sealed class KafkaProtocol : Protocol
         [ApiKey.ElectLeaders] = "CTRL-LEAD-9",
         [ApiKey.AlterPartitionReassignments] = "CTRL-MOVE",
         [ApiKey.ListPartitionReassignments] = "CTRL-MOVE-2",
+        [ApiKey.DescribeCluster] = "CTRL-META-4",
+        [ApiKey.ListConfigResources] = "",
+        [ApiKey.DescribeLogDirs] = "",
+        [ApiKey.AlterReplicaLogDirs] = "",
+        [ApiKey.AlterClientQuotas] = "SEC-QUOTA-1",
+        [ApiKey.DescribeClientQuotas] = "SEC-QUOTA-1",
+        [ApiKey.DescribeUserScramCredentials] = "SEC-SASL-12",
+        [ApiKey.AlterUserScramCredentials] = "SEC-SASL-12",
     };
 
     private static readonly string[] CopiedSettings =

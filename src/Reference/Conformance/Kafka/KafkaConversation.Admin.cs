@@ -1,0 +1,78 @@
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using static Reference.Wire.Messages.QuotaEntityPart;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>This part asks about what the whole cluster shares: brokers, disks, quotas and users. So its requests only
+/// read or validate, or name something that doesn't exist.</summary>
+internal sealed partial class KafkaConversation
+{
+    private Task AskAboutClusterAsync() => OneOfAsync((1, DescribeClusterAsync), (1, ListResourcesAsync),
+        (2, AskAboutLogDirsAsync), (5, ValidateQuotaAsync), (3, DescribeQuotasAsync), (2, AskAboutUsersAsync));
+
+    private Task DescribeClusterAsync() => AskAsync(Home, Apis.DescribeCluster, new()
+    {
+        EndpointType = Any<sbyte>(1, 1, 2, 0, 9),
+        IncludeClusterAuthorizedOperations = OneIn(2),
+        IncludeFencedBrokers = OneIn(2),
+    });
+
+    private Task ListResourcesAsync() => AskAsync(Home, Apis.ListConfigResources,
+        new() { Types = Any<sbyte[]>([], [TopicResource], [TopicResource, TopicResource], [GroupResource], [0], [9]) },
+        look: response => response.Resources = Array.FindAll(response.Resources, one => IsOwn(one.Name)));
+
+    private async Task AskAboutLogDirsAsync()
+    {
+        var (topic, partitions, leader) = await PartitionsAsync();
+        TopicPartitions[] named = [new() { Name = topic.Name, Partitions = partitions }];
+        if (OneIn(3) && !HasSlipped)
+            await AskAsync(leader, Apis.AlterReplicaLogDirs,
+                new() { Dirs = [new() { Path = $"/{Run.Prefix}missing", Topics = named }] });
+        else
+            await AskAsync(leader, Apis.DescribeLogDirs, new() { Topics = named }, look: response =>
+                response.Dirs = [new() { Topics = [.. response.Dirs.SelectMany(dir => dir.Topics)] }]);
+    }
+
+    /// <summary>The address is reserved for examples (RFC 5737). A name would make Kafka ask the DNS.</summary>
+    private QuotaEntityPart[] AnyEntity() =>
+    [
+        .. Mostly(Any<string[]>([User], [ClientId], [User, ClientId], [Ip]), [Ip, User], ["odd"], [""]).Select(type =>
+            new QuotaEntityPart { EntityType = type, EntityName = type == Ip ? "192.0.2.1" : $"{Run.Prefix}q" }),
+    ];
+
+    private Task ValidateQuotaAsync()
+    {
+        var change = new QuotaOperation
+        {
+            Key = Any("producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate",
+                "connection_creation_rate", "no_such_rate"),
+            Value = Slips(3) ? Any(0, -1, 0.5, 1e10) : 1000,
+            Remove = OneIn(6),
+        };
+        QuotaAlteration entry =
+            new() { Entity = AnyEntity(), Ops = Mostly<QuotaOperation[]>([change], [], [change, change]) };
+        return AskAsync(Home, Apis.AlterClientQuotas,
+            new() { ValidateOnly = true, Entries = Mostly<QuotaAlteration[]>([entry], [], [entry, entry]) });
+    }
+
+    private Task DescribeQuotasAsync() => AskAsync(Home, Apis.DescribeClientQuotas, new()
+    {
+        Strict = OneIn(2),
+        Components = [.. AnyEntity().Select(part => new QuotaComponent
+        {
+            EntityType = part.EntityType,
+            MatchType = Slips(4) ? Any<sbyte>(QuotaComponent.Default, QuotaComponent.Any, 9) : QuotaComponent.Exact,
+            Match = Slips(8) ? null : part.EntityName,
+        })],
+    }, look: response => response.Entries = null);
+
+    private Task AskAboutUsersAsync()
+    {
+        var user = new ScramUser { Name = Mostly($"{Run.Prefix}u", "") };
+        return OneIn(2)
+            ? AskAsync(Home, Apis.DescribeUserScramCredentials, new() { Users = Slips(4) ? [user, user] : [user] })
+            : AskAsync(Home, Apis.AlterUserScramCredentials,
+                new() { Deletions = [new() { Name = user.Name, Mechanism = Slips(4) ? Any<sbyte>(0, 9) : (sbyte)1 }] });
+    }
+}
