@@ -96,9 +96,10 @@ public sealed partial class GroupApis(
             token, r.GroupId, [.. leaving.Select(m => (m.MemberId, m.GroupInstanceId))], now)).ConfigureAwait(false);
         if (version < FirstVersionWithBatchLeave)
             return new() { Error = (ErrorCode)(answer.Error != GroupError.None ? answer.Error : answer.Members[0]) };
+        if (answer.Error is not (GroupError.None or GroupError.UnknownMemberId))
+            return new() { Error = (ErrorCode)answer.Error };
         return new()
         {
-            Error = answer.Error == GroupError.UnknownMemberId ? ErrorCode.None : (ErrorCode)answer.Error,
             Members = [.. leaving.Zip(answer.Members, (m, error) => new LeftMember
             {
                 MemberId = m.MemberId,

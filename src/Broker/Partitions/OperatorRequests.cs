@@ -1,6 +1,8 @@
 using Reference.Broker.Storage;
 using Reference.Replication;
+using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
+using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 
 namespace Reference.Broker.Partitions;
 
@@ -70,6 +72,8 @@ internal sealed class OperatorRequests(HostedPartitions host, LogFolders folders
         errands.Add(id, new PartitionProducers { Index = id.Partition }, result =>
         {
             if (host.Find(id) is { } partition) result.Producers = partition.DescribeProducers();
+            else if (TopicRules.RefuseName(id.Topic) is { } why)
+                (result.Error, result.ErrorMessage) = (ErrorCode.InvalidTopicException, why);
             else (result.Error, result.ErrorMessage) =
                 (host.Lookup.WhyMissing(id), $"broker {host.Replica.Me} has no replica of this partition");
         });

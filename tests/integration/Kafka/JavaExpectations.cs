@@ -112,6 +112,11 @@ public sealed class JavaExpectations : TransactionalBroker
         var growth = new CreatePartitionsRequest { Topics = [new() { Name = Topic, Count = 2, Assignments = [] }] };
 
         Assert.Equal(ErrorCode.InvalidTopicException, (await Settings(TopicType, "(no name)")).Error);
+        var altered = await Broker.Send(Apis.AlterConfigs, new() { Resources = [new() { Type = TopicType }] });
+        Assert.Equal(ErrorCode.InvalidRequest, altered.Results.Single().Error);
+        var producers = await Broker.Send(Apis.DescribeProducers,
+            new() { Topics = [new() { Name = "(no name)", Partitions = [0] }] });
+        Assert.Equal(ErrorCode.InvalidTopicException, producers.Topics.Single().Partitions.Single().Error);
         Assert.Equal(ErrorCode.InvalidReplicaAssignment,
             (await Broker.Send(Apis.CreatePartitions, growth)).Results.Single().Error);
         Assert.Single((await Describe(Broker, Topic)).Partitions);

@@ -176,5 +176,5 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
 
     private static (ErrorCode, string?) UnknownTopic(string name) => MetadataAnswer.IsTopicName(name)
         ? (ErrorCode.UnknownTopicOrPartition, $"The topic {name} doesn't exist.")
-        : (ErrorCode.InvalidTopicException, "No topic can have this name.");
+        : (name == "" ? ErrorCode.InvalidRequest : ErrorCode.InvalidTopicException, "No topic can have this name.");
 }

@@ -75,7 +75,7 @@ internal sealed partial class KafkaConversation
     }
 
     private Task ReadAsync() => OneOfAsync((6, FetchAsync), (4, ListOffsetsAsync), (1, FindEpochEndAsync),
-        (_theme is Theme.Idempotence or Theme.Transactions ? 3 : 0, DescribeProducersAsync));
+        (_theme is Theme.Idempotence or Theme.Transactions or Theme.Topics ? 3 : 0, DescribeProducersAsync));
 
     private long AnyOffset() => Mostly(Any(0, 0, 0, 1, 2, 3, 5), -1, -2, 1000);
 
