@@ -118,6 +118,9 @@ internal sealed class ForeignCalls
     private bool WaitsForRun(object source)
     {
         if ((HasWork() && _ready.Contains(source)) || _running.Contains(source)) return true;
+
+        // A stream without async methods of its own makes this call a work item once the one before it has ended.
+        if (source.GetType().FullName == "System.IO.Stream+ReadWriteTask") return true;
         if (source.GetType().Name == "ValueTaskSourceAsTask") return IsControlled(Member(source, "_source"));
         var machine = source.GetType().GetField("StateMachine", Instance)?.GetValue(source) ?? source;
         return machine is IAsyncStateMachine && machine.GetType().GetFields(Instance)

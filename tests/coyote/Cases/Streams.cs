@@ -55,6 +55,14 @@ public class Streams
     });
 
     [Fact]
+    public Task ReadAsync_and_WriteAsync_of_a_synchronous_stream_take_turns() => Passes(async () =>
+    {
+        var stream = new CountingStream();
+        await Task.WhenAll(stream.ReadAsync(new byte[1]).AsTask(), stream.WriteAsync(new byte[1]).AsTask());
+        Assert.Equal(2, stream.Position);
+    });
+
+    [Fact]
     public Task A_TextWriter_may_take_a_lock_while_NET_holds_its_own() => Passes(async () =>
     {
         var counter = new CountingWriter();
@@ -107,6 +115,21 @@ public class Streams
         public int Count;
 
         public override void Write(char value) => Interlocked.Increment(ref Count);
+    }
+
+    private sealed class CountingStream : Stream
+    {
+        public override bool CanRead => true;
+        public override bool CanWrite => true;
+        public override bool CanSeek => false;
+        public override long Length => 0;
+        public override long Position { get; set; }
+
+        public override int Read(byte[] buffer, int offset, int count) => (int)++Position;
+        public override void Write(byte[] buffer, int offset, int count) => Position++;
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+        public override void SetLength(long value) => throw new NotSupportedException();
+        public override void Flush() { }
     }
 
     private sealed class GatedStream : MemoryStream
