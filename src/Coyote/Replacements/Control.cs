@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -120,7 +121,7 @@ internal static class Control
     public static bool Inherits(TimeProvider? clock, string method) =>
         clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
 
-    /// <summary>Tells an exhaustive search that a wait has registered with the token.</summary>
+    /// <summary>Tells the run that a wait has registered with the token.</summary>
     public static TTask Registered<TTask>(TTask wait, CancellationToken token) where TTask : Task
     {
         Registered(() => !wait.IsCompleted, token);
@@ -131,13 +132,18 @@ internal static class Control
     /// before the latest one has run.</summary>
     public static void Registered(Func<bool> isPending, CancellationToken token)
     {
-        if (!token.CanBeCanceled || ExploredThread.Current?.Execution is not { } run) return;
-        run.Touch(run.LocationOf(Internals.Member(token, "_source")!, part: 1), Steps.Use.Write);
+        if (!token.CanBeCanceled) return;
+        if (ExploredThread.Current?.Execution is { } run)
+            run.Touch(run.LocationOf(Internals.Member(token, "_source")!, part: 1), Steps.Use.Write);
+        else if (Run.Current is not { IsFirstEdition: false } || Accesses.OfThread is not { SwitchesAtCalls: true })
+            return;
 
         // A token calls back in reverse order, so this comes right before the callback that was registered last.
         token.UnsafeRegister(_ =>
         {
-            if (isPending() && ExploredThread.Current is { } thread) thread.Return(thread.Enter(), false);
+            if (!isPending()) return;
+            if (ExploredThread.Current is { } thread) thread.Return(thread.Enter(), false);
+            else Accesses.Switch(new(Site: -1), "passes the cancellation on");
         }, null);
     }
 

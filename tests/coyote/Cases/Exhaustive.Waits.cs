@@ -105,7 +105,7 @@ public partial class Exhaustive
 
     [Theory, InlineData("channel"), InlineData("task"), InlineData("semaphore")]
     public void An_async_wait_can_succeed_after_IsCancellationRequested_is_true(string kind) =>
-        Assert.Contains("Assert.True", Failure(async () =>
+        FailsInBothSearches("Assert.True", async () =>
         {
             var (stop, channel) = (new CancellationTokenSource(), Channel.CreateUnbounded<int>());
             var (source, slots) = (new TaskCompletionSource(), new SemaphoreSlim(0));
@@ -120,17 +120,17 @@ public partial class Exhaustive
             }));
             await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Assert.True(wait.IsCanceled);
-        }));
+        });
 
     [Fact]
     public void A_parent_token_can_be_seen_cancelled_before_its_linked_token() =>
-        Assert.Contains("Assert.True", Failure(() =>
+        FailsInBothSearches("Assert.True", () =>
         {
             var parent = new CancellationTokenSource();
             var linked = CancellationTokenSource.CreateLinkedTokenSource(parent.Token);
             return Task.WhenAll(Task.Run(() => parent.Cancel()),
                 Task.Run(() => Assert.True(!parent.IsCancellationRequested || linked.IsCancellationRequested)));
-        }));
+        });
 
     [Fact]
     public void SemaphoreSlim_WaitAsync_ignores_a_cancellation_after_Release() =>
