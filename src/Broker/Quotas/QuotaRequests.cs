@@ -123,7 +123,9 @@ internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts account
         {
             if (!allowed.Contains(op.Key))
                 return $"Invalid configuration key {Cut(op.Key)}. This entity has {string.Join(", ", allowed)}.";
-            if (!(op.Value > 0 && op.Value <= long.MaxValue)) return $"The quota {op.Key} must be greater than 0.";
+            var most = entity.Address == QuotaName.None ? long.MaxValue : int.MaxValue;
+            if (!(op.Value > 0 && op.Value <= most))
+                return $"The quota {op.Key} must be greater than 0, and at most {most}.";
             if (StoredQuotas.IsWhole(StoredQuotas.KindOf(op.Key)!.Value) && !double.IsInteger(op.Value))
                 return $"The quota {op.Key} must be a whole number.";
         }

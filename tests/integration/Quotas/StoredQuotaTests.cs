@@ -85,7 +85,7 @@ public sealed class StoredQuotaTests
             ("ip=broker.example", "connection_creation_rate", 1, "host names"),
             ("ip", "producer_byte_rate", 1, "connection_creation_rate"), ("user=a", "SCRAM-SHA-256", 1, "Invalid"),
             ("user=a", "producer_byte_rate", 0, "greater"), ("user=a", "request_percentage", double.NaN, "greater"),
-            ("user=a", "producer_byte_rate", 1.5, "whole"),
+            ("user=a", "producer_byte_rate", 1.5, "whole"), ("ip", "connection_creation_rate", 1e10, "at most"),
         ];
 
         foreach (var (entity, key, value, cause) in cases)

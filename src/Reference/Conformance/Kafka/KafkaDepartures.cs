@@ -52,6 +52,9 @@ internal static class KafkaDepartures
         new("TXN-INIT-2", "zombies", d =>
             d is { Api: "InitProducerId", Ours: "PRODUCER_FENCED" or "INVALID_PRODUCER_EPOCH", Theirs: NoError }
             && (d.Follows("Produce") || d.Follows("AddPartitionsToTxn") || d.Follows("TxnOffsetCommit"))),
+        new("TXN-INIT-2", "forgotten ids", d => d is { Api: "InitProducerId", Ours: NoError }
+            && d.Theirs is "PRODUCER_FENCED" or "INVALID_PRODUCER_EPOCH" && d.Sent($"ProducerId={MessageView.MadeUpId}")
+            && d.Follows("InitProducerId", $"ProducerId={MessageView.MadeUpId}", "producer#")),
         new("TXN-END-2", "mixed versions", d => d is { Ours: "PRODUCER_FENCED", Theirs: NoError or "INVALID_TXN_STATE" }
             && d.Sent("EndTxn v5") && d.Before.Any(one => one is { Api: "EndTxn" } && !one.Shows("EndTxn", " v5 "))),
         new("TXN-OFFSETS-3", "overwritten offsets", d => d is { Ours: NoError, Theirs: "UNSTABLE_OFFSET_COMMIT" }
@@ -101,6 +104,10 @@ internal static class KafkaDepartures
             || d is { Api: Beat, Field: "Assignment", Theirs: "null" } && MayBeBehind(d)
             || d is { Api: Beat, Ours: NoError, Theirs: "FENCED_MEMBER_EPOCH" } && MayBeBehind(d)
                 && d.Sent("TopicPartitions=") && !d.Sent($"MemberEpoch={MessageView.MadeUpId}")),
+        new("GROUP-CONSUMER-5", "lost responses", d => d is { Ours: "FENCED_MEMBER_EPOCH", Theirs: NoError }
+            && d.Before.Where(one => one.MayHaveChanged && one.Shows(Beat, $"{SentField(d, "MemberId")} "))
+                .GroupBy(one => FieldOf(one, "MemberEpoch"), one => $"MemberEpoch={one.Answer["MemberEpoch"]}")
+                .Any(told => told.Except([told.Key]).Count() > 1)),
         new("GROUP-ASSIGN-1", "assigning", d => d.Follows("CreatePartitions") && d.Follows(Beat)
             && (d.Gave("=Assigning") || d.Api == "ListGroups"
                 || d.Theirs is ['e', ..] && d.Follows("ConsumerGroupDescribe", "=Assigning")), ChangesState: true),
@@ -144,6 +151,7 @@ internal static class KafkaDepartures
         {
             ("Produce", "INVALID_TIMESTAMP" or "MESSAGE_TOO_LARGE", "UNSUPPORTED_COMPRESSION_TYPE") => true,
             (Beat, "FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID") => true,
+            ("SyncGroup", "REBALANCE_IN_PROGRESS", "INCONSISTENT_GROUP_PROTOCOL") => IsMixed(d) && d.Sent("Name=odd"),
             ("TxnOffsetCommit", var ours, "UNKNOWN_TOPIC_OR_PARTITION") => IsUnverified(ours) && d.Sent("Index=9999"),
             ("TxnOffsetCommit", not NoError and var ours, var theirs) => !IsUnverified(ours) && IsUnverified(theirs),
             _ => false,
