@@ -274,7 +274,7 @@ public sealed class ClientConnection : IDisposable
             if (Login.Pass(RequestReading.Read(frame.Span, out var xid), frame.Span, ref xid) is not { } request)
                 continue;
             if (request is PingRequest) xid = SpecialXid.Ping;
-            if (xid is not (SpecialXid.Ping or SpecialXid.Auth)) _inFlight.Enqueue((xid, request, now.NowMs));
+            else if (xid != SpecialXid.Auth) _inFlight.Enqueue((xid, request, now.NowMs));
             Interlocked.Increment(ref _outstanding);
             Stats.CountReceived();
             Heavy.NoteRequest(xid, request, frame.Length);

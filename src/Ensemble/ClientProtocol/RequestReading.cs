@@ -54,7 +54,7 @@ public static class RequestReading
             case Opcode.Reconfig: return Reconfig(reader.Read<ReconfigRecord>());
             case Opcode.WhoAmI: return WhoAmI;
             case Opcode.CloseSession: return CloseSession;
-            case Opcode.DeleteContainer: return new DeleteContainerRequest(Encoding.UTF8.GetString(reader.Rest()));
+            case Opcode.DeleteContainer: return DeleteContainer(reader.Rest());
             default: return new RefusedRequest((int)opcode, ErrorCode.Unimplemented);
         }
     }
@@ -93,12 +93,18 @@ public static class RequestReading
             WantsStat: opcode != Opcode.Create);
     }
 
+    /// <summary>Other flags count as unknown ones, which the leader refuses, so that a <c>multi</c> names the
+    /// operation.</summary>
     private static Request CreateTtl(in CreateTtlRecord r) => Create(r.Create, Opcode.CreateTtl) switch
     {
         CreateRequest { HasTtl: true } create => create with { TtlMs = r.TtlMs },
-        CreateRequest => BadArguments(Opcode.CreateTtl),
+        CreateRequest create => create with { Mode = (CreateMode)(-1) },
         var refused => refused,
     };
+
+    /// <summary>Since ZooKeeper 3.9, the path's length comes before it.</summary>
+    private static DeleteContainerRequest DeleteContainer(ReadOnlySpan<byte> body) =>
+        new(Encoding.UTF8.GetString(body is [0, _, _, _, .. var path] ? path : body));
 
     private static Request SetData(in SetDataRecord r) =>
         r.Path is null ? BadArguments(Opcode.SetData) : new SetDataRequest(r.Path, r.Data, r.Version);

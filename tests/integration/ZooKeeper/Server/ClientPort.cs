@@ -108,12 +108,36 @@ public sealed class ClientPortTests(Targets targets)
         using var raw = await OpenAsync(target);
         var check = new MultiOperationRecord { Versioned = new() { Path = "/", Number = -1 } };
         check.Header.Type = (int)Opcode.Check;
-        await raw.SendAsync(int.MinValue, (int)Opcode.Multi, new MultiRecord { Operations = [check] });
-        var reader = new JuteReader((await raw.ReceiveAsync())!);
-        Assert.Equal(int.MinValue, reader.Read<ReplyHeader>().Xid);
-        Assert.Equal((int)Opcode.Check, reader.Read<MultiHeader>().Type);
+        foreach (var xid in (int[])[int.MinValue, SpecialXid.Ping])
+        {
+            await raw.SendAsync(xid, (int)Opcode.Multi, new MultiRecord { Operations = [check] });
+            var reader = new JuteReader((await raw.ReceiveAsync())!);
+            Assert.Equal(xid, reader.Read<ReplyHeader>().Xid);
+            Assert.Equal((int)Opcode.Check, reader.Read<MultiHeader>().Type);
+        }
         await raw.SendAsync(7, (int)Opcode.Ping, default(EmptyRecord));
         Assert.Equal(SpecialXid.Ping, (await raw.ReceiveHeaderAsync()).Xid);
+    }
+
+    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Rule", "COORD-PREP-3")]
+    public async Task A_createTTL_with_unknown_flags_fails_as_one_operation_of_its_multi(string target)
+    {
+        using var raw = await OpenAsync(target);
+        var create = new MultiOperationRecord { CreateTtl = new() { Create = new() { Path = "/t", Flags = 7 } } };
+        create.Header.Type = (int)Opcode.CreateTtl;
+        await raw.SendAsync(1, (int)Opcode.Multi, new MultiRecord { Operations = [create] });
+        var reader = new JuteReader((await raw.ReceiveAsync())!);
+        Assert.Equal(0, reader.Read<ReplyHeader>().Error);
+        Assert.Equal((int)ErrorCode.BadArguments, reader.Read<MultiHeader>().Error);
+    }
+
+    [Fact, Trait("Rule", "COORD-PREP-8")]
+    public async Task A_deleteContainer_may_give_the_length_of_its_path()
+    {
+        using var raw = await OpenAsync(nameof(OwnEnsemble));
+        await raw.SendAsync(1, (int)Opcode.DeleteContainer, new PathRecord { Path = "/x" });
+        await raw.SendBytesAsync(Convert.FromHexString("0000000a00000002000000142f78"));
+        for (var i = 0; i < 2; i++) Assert.Equal((int)ErrorCode.NoNode, (await raw.ReceiveHeaderAsync()).Error);
     }
 
     [Fact]
