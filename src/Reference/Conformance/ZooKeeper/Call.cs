@@ -61,9 +61,6 @@ internal sealed record Call(Opcode Opcode, string? Path, string Arguments, byte[
 
     public static Call Delete(string? path, int version = -1) => On(Opcode.Delete, path, "Version", version);
 
-    public static Call DeleteContainer(string path) =>
-        new(Opcode.DeleteContainer, path, path, Encoding.UTF8.GetBytes(path));
-
     public static Call SetData(string? path, string? data, int version = -1) =>
         Of(Opcode.SetData, path, $"Data={Shown(data)} Version={version}",
             new SetDataRecord { Path = path, Data = BlobOf(data), Version = version });

@@ -15,6 +15,12 @@ internal sealed partial class ZooKeeperConversation
         _ => Watch(),
     };
 
+    /// <summary>Shows what has failed in the survey, since no other step then uses a login.</summary>
+    private async Task LogInAsync()
+    {
+        foreach (var call in ZooKeeperSurvey.LoginProbe($"{Needing(_root)}/locked")) await SayAsync(call);
+    }
+
     private string User() => Any("ann", "ann", "bob");
 
     private AclRecord[]? Acl()

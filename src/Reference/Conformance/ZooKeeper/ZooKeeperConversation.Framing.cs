@@ -56,7 +56,7 @@ internal sealed partial class ZooKeeperConversation
     {
         0 => Call.Bare((Opcode)9999).Remarking("Opcode=9999"),
         1 => WithXid(Call.Ping, 7),
-        _ => WithXid(OneOf(Ordinary, Multi), Any(0, -100, int.MaxValue, int.MinValue)),
+        _ => WithXid(OneOf(Ordinary, Multi), Any(0, SpecialXid.Ping, -100, int.MaxValue, int.MinValue)),
     };
 
     private static Call WithXid(Call call, int xid) => call.Remarking($"Xid={xid}") with { Xid = xid };

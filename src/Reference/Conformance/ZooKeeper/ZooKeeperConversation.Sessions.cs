@@ -7,7 +7,7 @@ namespace Reference.Conformance.ZooKeeper;
 
 internal sealed partial class ZooKeeperConversation
 {
-    private const int ShortTimeoutMs = 2000, LongestAwaitedMs = 6000, PollMs = 100;
+    private const int ShortTimeoutMs = 2000, LongestAwaitedMs = 6000, PollMs = 100, PingsPerTimeout = 4;
 
     private Task SessionStepAsync() => OneOfAsync(
         (30, () => SayAsync(Call.Bare(Opcode.CloseSession))),
@@ -96,8 +96,8 @@ internal sealed partial class ZooKeeperConversation
         await link.EndSessionAsync();
     }
 
-    /// <summary>Lets a fourth client create an ephemeral znode, which the step's client watches, and fall silent.
-    /// </summary>
+    /// <summary>Lets a fourth client outlive its timeout by pings, create an ephemeral znode, which the step's client
+    /// watches, and fall silent.</summary>
     private async Task ExpireAsync()
     {
         var path = $"{Needing(_root)}/expiring";
@@ -109,6 +109,11 @@ internal sealed partial class ZooKeeperConversation
         if (_clients.Values.Any(other => other.Granted?.TimeOutMs < 3 * timeoutMs)) return;     // they are silent too
 
         _clients[_client] = link;
+        for (var i = 0; i < PingsPerTimeout; i++)
+        {
+            await Task.Delay(timeoutMs / PingsPerTimeout, Run.Stop);
+            await CollectEventsAsync();
+        }
         var since = Stopwatch.GetTimestamp();
         await ExchangeAsync(Call.Create(path, CreateMode.Ephemeral) with { MayClose = true });
         if (_present.Remove(path))

@@ -16,7 +16,7 @@ internal sealed partial class ZooKeeperConversation
     private string? _sequential;
 
     private Call Write() => OneIn(40)
-        ? Call.DeleteContainer(Any(_root + Container, Znode()))
+        ? Call.On(Opcode.DeleteContainer, Any(_root + Container, Znode()))
         : OneOf(Create, Create, Delete, SetData, SetData);
 
     private Call Create()
@@ -27,7 +27,7 @@ internal sealed partial class ZooKeeperConversation
         {
             0 or 1 => Call.Create(Opcode.CreateContainer, _root + Container, data, acl, CreateMode.Container),
             2 => Call.Create(_root + Contained),
-            3 or 4 => Call.Create(Opcode.CreateTtl, path, data, acl, (CreateMode)Any(5, 5, 6),
+            3 or 4 => Call.Create(Opcode.CreateTtl, path, data, acl, (CreateMode)Mostly(Any(5, 5, 6), 7),
                 Any(3_600_000, 3_600_000, 3_600_000, MaxTtlMs, MaxTtlMs + 1, 0, -1)),
             _ => Call.Create(Any(Opcode.Create, Opcode.Create2), path, data, acl,
                 OneIn(30) ? (CreateMode)Any(7, -1, 256) : mode),

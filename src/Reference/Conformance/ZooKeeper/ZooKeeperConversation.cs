@@ -40,6 +40,7 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
             (Weight(Theme.Multis, 12, 1), () => SayAsync(Multi())),
             (Weight(Theme.Multis, 1, 0), () => SayAsync(ManyChildren())),
             (Weight(Theme.Acls, 10, 0), () => SayAsync(AccessCall())),
+            (Offers(ZooKeeperSurvey.Digests) ? 0 : Weight(Theme.Acls, 4, 0), LogInAsync),
             (Weight(Theme.Sessions, 8, 1), SessionStepAsync),
             (Weight(Theme.Framing, 6, 1), () => SayAsync(Pipeline())),
             (Weight(Theme.Framing, 8, 0), () => SayAsync(Malformed())));

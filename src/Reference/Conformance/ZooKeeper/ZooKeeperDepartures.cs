@@ -26,7 +26,10 @@ internal static class ZooKeeperDepartures
         new("COORD-PREP-3", "create2 in a multi", d => d.Sent("Create2") && d
             is { Field: "Results.Type", Ours: "Create2", Theirs: "Create" }
             or { Field: "Results.Stat", Theirs: "null" }),
-        new("COORD-PREP-8", "containers", d => d is { Api: "DeleteContainer", Theirs: "BadArguments" }),
+        new("COORD-PREP-3", "flags in a multi", d => d is { Api: "Multi", Theirs: "MarshallingError" }
+            && (d.Sent("Flags=7") || d.Sent("Flags=-1") || d.Sent("Flags=256"))),
+        new("COORD-PREP-8", "containers", d => d is { Api: "DeleteContainer" } and ({ Theirs: "BadArguments" }
+            or { Ours: "NoAuth" or "BadVersion", Theirs: NoError or "NotEmpty" or "BadVersion" })),
         new("COORD-ACL-5", "IPv6", d => RefusesAcl(d) && d.Sent("ip:2001:")),
         new("COORD-ACL-2", "schemes", d => RefusesAcl(d) && (d.Sent("sasl:") || d.Sent("x509:"))),
         new("COORD-MOVE-2", "new timeouts", d =>
@@ -40,6 +43,7 @@ internal static class ZooKeeperDepartures
         new("COORD-WIRE-1", "null", d => d switch
         {
             { Api: "SetAcl" or "SetWatches", Theirs: "MarshallingError" } => d.Sent(":null:") || d.Sent("Exist=null"),
+            { Api: "Multi", Theirs: "MarshallingError" } => d.Sent("Acl=null"),
             { Api: "Auth", Ours: NoError, Theirs: "AuthFailed" } => d.Sent("digest Credentials=null"),
             { Api: "Sync", Ours: "MarshallingError", Theirs: NoError } => d.Sent("Sync null"),
             _ => false,

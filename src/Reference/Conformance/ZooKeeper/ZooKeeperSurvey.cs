@@ -60,9 +60,9 @@ internal static class ZooKeeperSurvey
         Call.Create(Opcode.Create2, missing, "", Acls.Open, CreateMode.Persistent),
         Call.Create(Opcode.CreateContainer, missing, "", Acls.Open, CreateMode.Container),
         Call.Create(Opcode.CreateTtl, missing, "", Acls.Open, CreateMode.PersistentWithTtl),
-        Call.DeleteContainer(missing), Call.Read(Opcode.GetChildren2, missing), Call.On(Opcode.Sync, missing),
-        Call.On(Opcode.GetAcl, missing), Call.SetAcl(missing, Acls.Open), Call.Bare(Opcode.WhoAmI),
-        Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)),
+        Call.On(Opcode.DeleteContainer, missing), Call.Read(Opcode.GetChildren2, missing),
+        Call.On(Opcode.Sync, missing), Call.On(Opcode.GetAcl, missing), Call.SetAcl(missing, Acls.Open),
+        Call.Bare(Opcode.WhoAmI), Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)),
         Call.On(Opcode.GetEphemerals, missing), Call.On(Opcode.GetAllChildrenNumber, missing),
         Call.Multi(Opcode.Multi, Call.Delete(missing)),
         Call.Multi(Opcode.MultiRead, Call.Read(Opcode.GetData, missing)),
@@ -71,49 +71,55 @@ internal static class ZooKeeperSurvey
         Call.SetWatches(default, [], [], []), Call.SetWatches(default, [], [], [], [], []),
     ];
 
+    /// <summary>Locks a znode and logs in. The znode is ephemeral, so it goes even if the login fails.</summary>
+    public static Call[] LoginProbe(string path) =>
+    [
+        Call.Create(Opcode.Create, path, "", [Acls.OfCleaner], CreateMode.Ephemeral),
+        Call.Read(Opcode.GetData, path), Call.SetData(path, ""),
+        Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)), Call.Read(Opcode.GetData, path),
+    ];
+
+    /// <summary>A server declines a request with Unimplemented, or by closing the connection. Any other failure is for
+    /// the conversations to report.</summary>
     /// <exception cref="LostAnswer">The probe has brought the server down.</exception>
     private static async Task<bool> ServesAsync(Endpoint server, Call probe)
     {
-        if (await TryAsync(server, probe) is [var response])
-            return response.Error is not (ErrorCode.Unimplemented or ErrorCode.MarshallingError);
         try
         {
-            await SessionLink.UseAsync(server, link => link.AskAsync(Call.Ping));
-            return false;
+            return (await SessionLink.UseAsync(server, link => link.AskAsync(probe))).Error != ErrorCode.Unimplemented;
         }
-        catch (IOException)
+        catch (IOException e)
         {
+            if (await TryAsync(server, Call.Ping) is not []) return e.Message != Exchange.Closed;
             throw new LostAnswer(probe.Api, "", "it has gone down at this request for a missing znode");
         }
     }
 
     private static async Task TryAclsAsync(Endpoint server, string path, Survey survey)
     {
-        var (read, write) = (Call.Read(Opcode.GetData, path), Call.SetData(path, ""));
-        var responses = await TryAsync(server,
-            Call.Create(Opcode.Create, path, "", [Acls.OfCleaner], CreateMode.Ephemeral), read, write,
-            Call.Auth("digest", Acls.CredentialsOf(Acls.Cleaner)), read);
-        var successes = responses.ConvertAll(response => response.Error == ErrorCode.Ok);
+        var successes = (await TryAsync(server, LoginProbe(path))).ConvertAll(one => one.Error == ErrorCode.Ok);
         if (successes is [true, _, _, true, true]) survey.Offers[Digests] = "";
-        else survey.Notes.Add("A login with the scheme digest opens no znode for its user, so ACLs aren't compared.");
+        else survey.Notes.Add("A digest login doesn't open its user's znode, so other ACLs aren't compared.");
         if (successes is not [true, true, true, ..]) return;
         survey.Settings[SkipAcl] = "yes";
         survey.Notes.Add("It doesn't enforce ACLs, so ours runs with skipACL=yes.");
     }
 
     /// <summary>Returns no responses if one is lost. An unknown request may cost the connection.</summary>
-    private static Task<List<Response>> TryAsync(Endpoint server, params Call[] calls) =>
-        SessionLink.UseAsync(server, async link =>
+    private static async Task<List<Response>> TryAsync(Endpoint server, params Call[] calls)
+    {
+        try
         {
-            List<Response> responses = [];
-            try
+            return await SessionLink.UseAsync(server, async link =>
             {
+                List<Response> responses = [];
                 foreach (var call in calls) responses.Add(await link.AskAsync(call));
                 return responses;
-            }
-            catch (IOException)
-            {
-                return [];
-            }
-        });
+            });
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
 }
