@@ -98,6 +98,8 @@ internal sealed class ConformCommand
     {
         var address = parsed.GetValue(_address)!;
         var recording = File.Exists(address) ? Recording.Load(address) : null;
+        if (recording is null && !address.Contains(':'))
+            throw new UserError($"{_address.Name} {address}: must be host:port, or a file from --record");
         if (recording is not null) Refuse(parsed, "a recording", _protocol, _seed, _record, _commandConfig);
         foreach (var option in (Option<string?>[])[_json, _record])
             if (parsed.GetValue(option) is { } path && (path == "" || Directory.Exists(path)

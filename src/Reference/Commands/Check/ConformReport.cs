@@ -44,7 +44,8 @@ internal sealed class ConformReport(string address, string? against, string pref
             + $"{_clock.Elapsed.TotalSeconds:F0} s. Differences that went away with pauses: {comparison.Unrepeated}.");
         var failure = comparison.IsDown
             ? $"The server has gone down during {(last.Count == 1 ? "the last case" : $"the last {last.Count} cases")}"
-                + ", so not all are fully shrunk.\nStart it again to repeat them, or to compare another --theme."
+                + ", so not all are fully shrunk.\nStart it again to repeat them, or to compare another --theme.\n"
+                + "If they leave it up, the cause is an earlier request, such as one that set a timer: see its log."
             : isInterrupted ? "The comparison was interrupted, so a difference may be only timing."
             : comparison.Answers == 0 ? "Nothing was compared. Allow more --seconds or --conversations."
             : null;
@@ -72,7 +73,7 @@ internal sealed class ConformReport(string address, string? against, string pref
     public int EndUnanswered(List<string> failures)
     {
         var failure = $"{address} takes connections, but fails the first requests ({string.Join("; ", failures)}).";
-        Screen.Line($"{Printable.Of(failure)}\nIf it needs TLS or a login, use --command-config.", "bold red");
+        Screen.Line($"{Printable.Of(failure)}\nFor TLS or Kafka's SASL, use --command-config.", "bold red");
         Save(new() { ["failure"] = failure, ["differences"] = new JsonArray(), ["departures"] = new JsonArray() });
         return ExitCodes.Failure;
     }
