@@ -90,7 +90,8 @@ internal sealed class ConformCommand
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             throw new UserError($"{server} can't be reached: {(e is IOException ? e.Message : "it is silent")}. "
-                + "Start the server, or correct its address.");
+                + (server.Network is TcpNetwork ? "Start the server, or correct its address."
+                    : "Check its address and --command-config."));
         }
     }
 
