@@ -40,6 +40,14 @@ internal sealed partial class ZooKeeperConversation
     private Call SetWatches() => Call.SetWatches(_view.Seen(Any(0, 0, 1, 2, 5)),
         Several(Any(3, 3, 5), () => Several(Any(0, 0, 1, 1, 2), WatchedPath)));
 
+    /// <summary>Restores the watches of a client that has just seen a write, or just missed it.</summary>
+    private async Task RestoreAfterWriteAsync()
+    {
+        await SayAsync(Write());
+        string[] paths = [_root, $"{_root}/a", $"{_root}/b"];
+        await SayAsync(Call.SetWatches(_view.Seen(Any(0, 0, 1)), paths, [], paths));
+    }
+
     private string WatchedPath() => OneIn(3) ? ZnodeOrRoot() : _root + Any("", "/a", "/b", "/a/c");
 
     /// <summary>Notes a request's watches, and marks it with <see cref="Overlap"/> if that applies.</summary>

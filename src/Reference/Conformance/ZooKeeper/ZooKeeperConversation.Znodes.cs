@@ -15,7 +15,7 @@ internal sealed partial class ZooKeeperConversation
     private readonly SortedSet<string> _present = new(StringComparer.Ordinal), _needed = new(StringComparer.Ordinal);
     private string? _sequential;
 
-    private Call Write() => OneIn(40)
+    private Call Write() => OneIn(_theme == Theme.Znodes ? 12 : 40)
         ? Call.On(Opcode.DeleteContainer, Any(_root + Container, Znode()))
         : OneOf(Create, Create, Delete, SetData, SetData);
 

@@ -37,6 +37,7 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
             (8, () => SayAsync(Write())),
             (6, () => SayAsync(Read())),
             (Weight(Theme.Watches, 14, 2), () => SayAsync(Watch())),
+            (Weight(Theme.Watches, 2, 0), RestoreAfterWriteAsync),
             (Weight(Theme.Multis, 12, 1), () => SayAsync(Multi())),
             (Weight(Theme.Multis, 1, 0), () => SayAsync(ManyChildren())),
             (Weight(Theme.Acls, 10, 0), () => SayAsync(AccessCall())),
