@@ -19,7 +19,7 @@ internal static class ZooKeeperDepartures
             && (d.Sent("Type=4") || d.Sent("Type=5"))),
         new("COORD-WATCH-3", "restored watches", d => d is { Api: "SetWatches" or "SetWatches2", Field: "Events" }
             && EventsOf(d.Their).Count > EventsOf(d.Our).Count
-            && UnequalPaths(d).All(path => d.Before.Any(one => Names(one, path) && Has(one, Acls.Cleaner))),
+            && UnequalPaths(d).All(path => d.Before.Any(one => MayLock(one, path))),
             ChangesState: true),
         new("COORD-WATCH-1", "two watches on a path", FollowsOverlap, ChangesState: true),
         new("COORD-READ-1", "exists", d => d is { Api: "Exists", Ours: "NoAuth", Theirs: NoError }),
@@ -53,6 +53,11 @@ internal static class ZooKeeperDepartures
     private static bool Has(Exchange one, string text) => one.Request.Contains(text, StringComparison.Ordinal);
 
     private static bool Names(Exchange exchange, string path) => Has(exchange, $"{path} ") || Has(exchange, $"{path}]");
+
+    /// <summary>Whether a request gives the znode another ACL than the open one. A creation names a sequential znode
+    /// without its number.</summary>
+    private static bool MayLock(Exchange one, string path) =>
+        Has(one, Acls.Cleaner) && (Names(one, path) || Names(one, path.TrimEnd([.. "0123456789"])));
 
     private static Exchange LastRequest(Difference d) => d.Before.Last(one => one.Kind != ExchangeKind.Arrival);
 
