@@ -96,8 +96,8 @@ internal sealed partial class ZooKeeperConversation
         await link.EndSessionAsync();
     }
 
-    /// <summary>Lets a fourth client outlive its timeout by pings, create an ephemeral znode, which the step's client
-    /// watches, and fall silent.</summary>
+    /// <summary>Lets a fourth client create an ephemeral znode, which the step's client watches, and fall silent.
+    /// Sometimes it first outlives its timeout by pings, which takes as long again.</summary>
     private async Task ExpireAsync()
     {
         var path = $"{Needing(_root)}/expiring";
@@ -109,7 +109,7 @@ internal sealed partial class ZooKeeperConversation
         if (_clients.Values.Any(other => other.Granted?.TimeOutMs < 3 * timeoutMs)) return;     // they are silent too
 
         _clients[_client] = link;
-        for (var i = 0; i < PingsPerTimeout; i++)
+        for (var left = OneIn(3) ? PingsPerTimeout : 0; left > 0; left--)
         {
             await Task.Delay(timeoutMs / PingsPerTimeout, Run.Stop);
             await CollectEventsAsync();
