@@ -90,7 +90,8 @@ internal sealed class ConformCommand
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             throw new UserError($"{server} can't be reached: {(e is IOException ? e.Message : "it is silent")}. "
-                + "Start the server, or correct its address.");
+                + (server.Network is TcpNetwork ? "Start the server, or correct its address."
+                    : "Check its address and --command-config."));
         }
     }
 
@@ -98,6 +99,8 @@ internal sealed class ConformCommand
     {
         var address = parsed.GetValue(_address)!;
         var recording = File.Exists(address) ? Recording.Load(address) : null;
+        if (recording is null && !address.Contains(':'))
+            throw new UserError($"{_address.Name} {address}: must be host:port, or a file from --record");
         if (recording is not null) Refuse(parsed, "a recording", _protocol, _seed, _record, _commandConfig);
         foreach (var option in (Option<string?>[])[_json, _record])
             if (parsed.GetValue(option) is { } path && (path == "" || Directory.Exists(path)

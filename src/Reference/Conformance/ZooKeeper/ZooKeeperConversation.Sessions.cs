@@ -7,7 +7,7 @@ namespace Reference.Conformance.ZooKeeper;
 
 internal sealed partial class ZooKeeperConversation
 {
-    private const int ShortTimeoutMs = 2000, LongestAwaitedMs = 6000, PollMs = 100;
+    private const int ShortTimeoutMs = 2000, LongestAwaitedMs = 6000, PollMs = 100, PingsPerTimeout = 4;
 
     private Task SessionStepAsync() => OneOfAsync(
         (30, () => SayAsync(Call.Bare(Opcode.CloseSession))),
@@ -97,7 +97,7 @@ internal sealed partial class ZooKeeperConversation
     }
 
     /// <summary>Lets a fourth client create an ephemeral znode, which the step's client watches, and fall silent.
-    /// </summary>
+    /// Sometimes it first outlives its timeout by pings, which takes as long again.</summary>
     private async Task ExpireAsync()
     {
         var path = $"{Needing(_root)}/expiring";
@@ -109,6 +109,11 @@ internal sealed partial class ZooKeeperConversation
         if (_clients.Values.Any(other => other.Granted?.TimeOutMs < 3 * timeoutMs)) return;     // they are silent too
 
         _clients[_client] = link;
+        for (var left = OneIn(3) ? PingsPerTimeout : 0; left > 0; left--)
+        {
+            await Task.Delay(timeoutMs / PingsPerTimeout, Run.Stop);
+            await CollectEventsAsync();
+        }
         var since = Stopwatch.GetTimestamp();
         await ExchangeAsync(Call.Create(path, CreateMode.Ephemeral) with { MayClose = true });
         if (_present.Remove(path))

@@ -19,14 +19,17 @@ internal static class ZooKeeperDepartures
             && (d.Sent("Type=4") || d.Sent("Type=5"))),
         new("COORD-WATCH-3", "restored watches", d => d is { Api: "SetWatches" or "SetWatches2", Field: "Events" }
             && EventsOf(d.Their).Count > EventsOf(d.Our).Count
-            && UnequalPaths(d).All(path => d.Before.Any(one => Names(one, path) && Has(one, Acls.Cleaner))),
+            && UnequalPaths(d).All(path => d.Before.Any(one => MayLock(one, path))),
             ChangesState: true),
         new("COORD-WATCH-1", "two watches on a path", FollowsOverlap, ChangesState: true),
         new("COORD-READ-1", "exists", d => d is { Api: "Exists", Ours: "NoAuth", Theirs: NoError }),
         new("COORD-PREP-3", "create2 in a multi", d => d.Sent("Create2") && d
             is { Field: "Results.Type", Ours: "Create2", Theirs: "Create" }
             or { Field: "Results.Stat", Theirs: "null" }),
-        new("COORD-PREP-8", "containers", d => d is { Api: "DeleteContainer", Theirs: "BadArguments" }),
+        new("COORD-PREP-3", "flags in a multi", d => d is { Api: "Multi", Theirs: "MarshallingError" }
+            && (d.Sent("Flags=7") || d.Sent("Flags=-1") || d.Sent("Flags=256"))),
+        new("COORD-PREP-8", "containers", d => d is { Api: "DeleteContainer" } and ({ Theirs: "BadArguments" }
+            or { Ours: "NoAuth" or "BadVersion", Theirs: NoError or "NotEmpty" or "BadVersion" })),
         new("COORD-ACL-5", "IPv6", d => RefusesAcl(d) && d.Sent("ip:2001:")),
         new("COORD-ACL-2", "schemes", d => RefusesAcl(d) && (d.Sent("sasl:") || d.Sent("x509:"))),
         new("COORD-MOVE-2", "new timeouts", d =>
@@ -40,6 +43,7 @@ internal static class ZooKeeperDepartures
         new("COORD-WIRE-1", "null", d => d switch
         {
             { Api: "SetAcl" or "SetWatches", Theirs: "MarshallingError" } => d.Sent(":null:") || d.Sent("Exist=null"),
+            { Api: "Multi", Theirs: "MarshallingError" } => d.Sent("Acl=null"),
             { Api: "Auth", Ours: NoError, Theirs: "AuthFailed" } => d.Sent("digest Credentials=null"),
             { Api: "Sync", Ours: "MarshallingError", Theirs: NoError } => d.Sent("Sync null"),
             _ => false,
@@ -49,6 +53,11 @@ internal static class ZooKeeperDepartures
     private static bool Has(Exchange one, string text) => one.Request.Contains(text, StringComparison.Ordinal);
 
     private static bool Names(Exchange exchange, string path) => Has(exchange, $"{path} ") || Has(exchange, $"{path}]");
+
+    /// <summary>Whether a request gives the znode another ACL than the open one. A creation names a sequential znode
+    /// without its number.</summary>
+    private static bool MayLock(Exchange one, string path) =>
+        Has(one, Acls.Cleaner) && (Names(one, path) || Names(one, path.TrimEnd([.. "0123456789"])));
 
     private static Exchange LastRequest(Difference d) => d.Before.Last(one => one.Kind != ExchangeKind.Arrival);
 
