@@ -16,9 +16,13 @@ internal sealed record Recording(int Format, string Protocol, int Seed, Survey S
         try
         {
             using var file = new GZipStream(File.OpenRead(path), CompressionMode.Decompress);
-            return JsonSerializer.Deserialize(file, RecordingJson.Default.Recording) is { Format: CurrentFormat } read
-                ? read
-                : throw new UserError($"{path} is from a later release. Use that release, or record it again.");
+            return JsonSerializer.Deserialize(file, RecordingJson.Default.Recording) switch
+            {
+                { Format: > CurrentFormat } =>
+                    throw new UserError($"{path} is from a later release. Use that release, or record it again."),
+                { Format: CurrentFormat, Protocol: "kafka" or "zookeeper" } read when read.IsWhole() => read,
+                _ => throw new InvalidDataException(),
+            };
         }
         catch (Exception e) when (e is JsonException or InvalidDataException)
         {
@@ -31,6 +35,11 @@ internal sealed record Recording(int Format, string Protocol, int Seed, Survey S
         using var file = new GZipStream(File.Create(path), CompressionLevel.SmallestSize);
         JsonSerializer.Serialize(file, this, RecordingJson.Default.Recording);
     }
+
+    /// <summary>The serializer doesn't refuse null as an item of a collection.</summary>
+    private bool IsWhole() => Survey.Offers.Values.Concat(Survey.Settings.Values).Concat(Survey.Notes)
+        .Concat<object?>(Conversations.Values.SelectMany(all => all.IsDefault ? [null!] : all))
+        .All(item => item is not null);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, IgnoreReadOnlyProperties = true, UseStringEnumConverter = true,

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
@@ -6,6 +7,7 @@ using Reference.Commands;
 using Reference.Conformance;
 using Reference.Conformance.Kafka;
 using Reference.Conformance.ZooKeeper;
+using Reference.Hosting;
 using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
 using Reference.Testing;
@@ -23,6 +25,21 @@ public sealed class KafkaConformance : IDisposable
     public void Each_departure_that_conform_knows_has_a_row_in_the_spec() => Assert.All(
         KafkaDepartures.All.AddRange(new ZooKeeperProtocol().Departures),
         departure => Assert.NotEmpty(ConformReport.RowOf(departure).Here));
+
+    [Theory]
+    [InlineData("kafka", "[null]")]
+    [InlineData("raft", "[]")]
+    public void A_damaged_recording_is_refused(string protocol, string conversation)
+    {
+        var file = _folder.At("damaged.json.gz");
+        using (var text = new StreamWriter(new GZipStream(File.Create(file), CompressionMode.Compress)))
+            text.Write($$"""
+                { "format": 1, "protocol": "{{protocol}}", "seed": 1, "conversations": { "0": {{conversation}} },
+                  "survey": { "offers": {}, "settings": {}, "notes": [] } }
+                """);
+
+        Assert.Contains("isn't a recording", Assert.Throws<UserError>(() => Recording.Load(file)).Message);
+    }
 
     /// <summary>After a change to the conversations, record the file again, as docs/check/conform.md says.</summary>
     [Fact, Trait("Tier", "Full")]
