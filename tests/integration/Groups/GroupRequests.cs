@@ -69,8 +69,8 @@ public sealed class GroupRequests : IAsyncLifetime
         Assert.Equal(ErrorCode.InvalidRequest,
             (await Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = "x", KeyType = 2 })).Error);
         Assert.Equal(ErrorCode.InvalidGroupId, (await Join("", "")).Error);
-        var left = await Send(Apis.LeaveGroup, new LeaveGroupRequest { Members = [new() { MemberId = "m" }] });
-        Assert.Equal((ErrorCode.InvalidGroupId, 0), (left.Error, left.Members.Length));
+        var none = await Send(Apis.LeaveGroup, new LeaveGroupRequest { Members = [new() { MemberId = "m" }] });
+        Assert.Equal((ErrorCode.InvalidGroupId, 0), (none.Error, none.Members.Length));
         Assert.Equal(ErrorCode.InvalidSessionTimeout, (await Join("g", "", sessionMs: 10)).Error);
         Assert.Equal(ErrorCode.UnknownMemberId, (await Join("g", "nobody")).Error);
         var firstJoin = await Join("g", "");
