@@ -47,6 +47,9 @@ internal static class KafkaDepartures
             && (d.Ours is OutOfOrder or "INVALID_RECORD" || (d.Ours == NoError && IsDuplicate(d)))),
         new("REPL-TXN-3", "refused batches", d => d is { Api: "DescribeTransactions", Before: [.., var last] }
             && (last.Shows("Produce", OutOfOrder) || last.Shows("Produce", "INVALID_RECORD")), ChangesState: true),
+        new("REPL-TXN-3", "refused batches", d => d.Api is "DescribeTransactions" or "ListTransactions"
+            && d.Follows("EndTxn") && d.Before.Where(one => one.MayHaveChanged && one.Shows("Produce", "Sequence="))
+                .CountBy(one => one.Request).Any(batch => batch.Value > 1), ChangesState: true),
         new("TXN-INIT-2", "zombies", d => d.Our.Shows("DescribeTransactions", "Ongoing")
             && d.Before is [.., var last] && last.Shows("InitProducerId", "Error="), ChangesState: true),
         new("TXN-INIT-2", "zombies", d =>
@@ -86,6 +89,9 @@ internal static class KafkaDepartures
                 or { Ours: "ILLEGAL_GENERATION", Theirs: "UNKNOWN_MEMBER_ID" }
             && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE") || d.Follows("DeleteTopics")
                 || d.Follows("JoinGroup", "INCONSISTENT_GROUP_PROTOCOL"))),
+        new("GROUP-COMMIT-2", "empty groups", d => d.Follows("OffsetCommit", "GenerationId=-1", "TOO_LARGE")
+            && (d.Their.Shows("DescribeGroups", "State=Dead") || d.Their.Shows("DescribeGroups", "GROUP_ID_NOT_FOUND")
+                || d is { Api: "ListGroups", Theirs: "null" })),
         new("GROUP-DELETE-1", "deleting", d => d is { Ours: "NON_EMPTY_GROUP", Theirs: NoError } && UnusedIds(d).Any()),
         new("GROUP-LEAVE-2", "unused ids", d => d.Follows("JoinGroup", "GenerationId=")
             && UnusedIds(d).Any(id => d.Follows("LeaveGroup", id)), ChangesState: true),
@@ -151,6 +157,8 @@ internal static class KafkaDepartures
         {
             ("Produce", "INVALID_TIMESTAMP" or "MESSAGE_TOO_LARGE", "UNSUPPORTED_COMPRESSION_TYPE") => true,
             (Beat, "FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID") => true,
+            (Beat, "INVALID_REGULAR_EXPRESSION", "UNKNOWN_MEMBER_ID" or "FENCED_MEMBER_EPOCH" or "FENCED_INSTANCE_ID"
+                or "GROUP_ID_NOT_FOUND") => d.Follows(Beat, "Regex=("),
             ("SyncGroup", "REBALANCE_IN_PROGRESS", "INCONSISTENT_GROUP_PROTOCOL") => IsMixed(d) && d.Sent("Name=odd"),
             ("TxnOffsetCommit", var ours, "UNKNOWN_TOPIC_OR_PARTITION") => IsUnverified(ours) && d.Sent("Index=9999"),
             ("TxnOffsetCommit", not NoError and var ours, var theirs) => !IsUnverified(ours) && IsUnverified(theirs),
