@@ -30,8 +30,15 @@ internal sealed partial class KafkaConversation
             await AskAsync(leader, Apis.AlterReplicaLogDirs,
                 new() { Dirs = [new() { Path = $"/{Run.Prefix}missing", Topics = named }] });
         else
-            await AskAsync(leader, Apis.DescribeLogDirs, new() { Topics = named }, look: response =>
-                response.Dirs = [new() { Topics = [.. response.Dirs.SelectMany(dir => dir.Topics)] }]);
+            await AskAsync(leader, Apis.DescribeLogDirs, new() { Topics = named }, look: Tidy);
+    }
+
+    /// <summary>The folders are the operator's choice, and a log's size depends on the compressor.</summary>
+    private static void Tidy(DescribeLogDirsResponse response)
+    {
+        response.Dirs = [new() { Topics = [.. response.Dirs.SelectMany(dir => dir.Topics)] }];
+        foreach (var log in response.Dirs[0].Topics.SelectMany(topic => topic.Partitions))
+            log.Size = Math.Sign(log.Size);
     }
 
     /// <summary>The address is reserved for examples (RFC 5737). A name would make Kafka ask the DNS.</summary>

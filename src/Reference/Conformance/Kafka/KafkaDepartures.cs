@@ -19,6 +19,7 @@ internal static class KafkaDepartures
         new("REPL-IDEM-8", "overtaking", d => d.Api == "Produce" && d.Follows("Produce", "Sequence=", "Error=")
             && (d.Ours == "NOT_LEADER_OR_FOLLOWER"
                 || (d is { Ours: NoError, Theirs: OutOfOrder } && d.Follows("Produce", "TransactionalId=", "Error=")))),
+        new("REPL-IDEM-8", "overtaking", d => d is { Ours: NoError, Theirs: OutOfOrder } && FollowsLateDuplicate(d)),
         new("REPL-IDEM-2", "duplicates", d =>
             d is { Field: "Topics.Partitions.LogAppendTimeMs", Ours: "-1", Theirs: ['t', '+', ..] }
                 && d.Sent("Sequence=")),
@@ -48,8 +49,7 @@ internal static class KafkaDepartures
         new("REPL-TXN-3", "refused batches", d => d is { Api: "DescribeTransactions", Before: [.., var last] }
             && (last.Shows("Produce", OutOfOrder) || last.Shows("Produce", "INVALID_RECORD")), ChangesState: true),
         new("REPL-TXN-3", "refused batches", d => d.Api is "DescribeTransactions" or "ListTransactions"
-            && d.Follows("EndTxn") && d.Before.Where(one => one.MayHaveChanged && one.Shows("Produce", "Sequence="))
-                .CountBy(one => one.Request).Any(batch => batch.Value > 1), ChangesState: true),
+            && FollowsLateDuplicate(d), ChangesState: true),
         new("TXN-INIT-2", "zombies", d => d.Our.Shows("DescribeTransactions", "Ongoing")
             && d.Before is [.., var last] && last.Shows("InitProducerId", "Error="), ChangesState: true),
         new("TXN-INIT-2", "zombies", d =>
@@ -174,6 +174,12 @@ internal static class KafkaDepartures
 
     private static bool IsDuplicate(Difference d) => d.Before.Any(one => one.MayHaveChanged
         && one.Shows("Produce", $"{SentField(d, "ProducerId")} {SentField(d, "Epoch")} {SentField(d, "Sequence")} "));
+
+    /// <summary>Whether a batch has been acknowledged twice, with an EndTxn in between.</summary>
+    private static bool FollowsLateDuplicate(Difference d) => d.Before.Index()
+        .Where(one => one.Item.MayHaveChanged && one.Item.Shows("Produce", "Sequence="))
+        .GroupBy(one => Exchange.Text(one.Item.Answer["Topics"]?[0]?["Partitions"]), one => one.Index)
+        .Any(times => d.Before[times.First()..times.Last()].Any(one => one.Api == "EndTxn"));
 
     /// <summary>Whether a heartbeat names another epoch than our answer. A mixed group's transcript doesn't say.
     /// </summary>
