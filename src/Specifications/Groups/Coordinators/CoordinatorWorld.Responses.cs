@@ -52,8 +52,8 @@ internal sealed partial class CoordinatorWorld
         {
             JoinRequested i => FaultsOfJoin(group, i),
             SyncRequested i => [.. Sender(i.Member, i.Instance, i.Generation),
-                (GroupError.InconsistentProtocol,
-                    (i.ProtocolType ?? type, i.Protocol ?? protocol) != (type, protocol))],
+                (GroupError.InconsistentProtocol, (i.ProtocolType ?? type) != type),
+                (GroupError.InconsistentProtocol, protocol is not null && (i.Protocol ?? protocol) != protocol)],
             HeartbeatReceived i => Sender(i.Member, i.Instance, i.Generation),
             CommitRequested { Generation: < 0 } or TransactionalCommitRequested { Generation: < 0 } when isEmpty => [],
             TransactionalCommitRequested { Generation: < 0, Member: "", Instance: null } => [],
