@@ -95,6 +95,8 @@ internal static class KafkaDepartures
         new("GROUP-DELETE-1", "deleting", d => d is { Ours: "NON_EMPTY_GROUP", Theirs: NoError } && UnusedIds(d).Any()),
         new("GROUP-LEAVE-2", "unused ids", d => d.Follows("JoinGroup", "GenerationId=")
             && UnusedIds(d).Any(id => d.Follows("LeaveGroup", id)), ChangesState: true),
+        new("GROUP-LEAVE-2", "unused ids", d => d is { Api: "LeaveGroup", Theirs: NoError }
+            && UnusedIds(d).Any(id => d.Sent($"{id} GroupInstanceId="))),
         new("GROUP-COMMIT-1", "missing groups", d =>
             d is { Api: "OffsetCommit", Ours: "ILLEGAL_GENERATION", Theirs: "GROUP_ID_NOT_FOUND" }),
         new("GROUP-JOIN-2", "new protocols", d =>
@@ -156,6 +158,7 @@ internal static class KafkaDepartures
         new("TXN-OFFSETS-1", "two faults", d => (d.Api, d.Ours, d.Theirs) switch
         {
             ("Produce", "INVALID_TIMESTAMP" or "MESSAGE_TOO_LARGE", "UNSUPPORTED_COMPRESSION_TYPE") => true,
+            ("Produce", "INVALID_RECORD", "INVALID_TIMESTAMP") => d.Sent("null:") && d.Gave("} {BatchIndex="),
             (Beat, "FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID") => true,
             (Beat, "INVALID_REGULAR_EXPRESSION", "UNKNOWN_MEMBER_ID" or "FENCED_MEMBER_EPOCH" or "FENCED_INSTANCE_ID"
                 or "GROUP_ID_NOT_FOUND") => d.Follows(Beat, "Regex=("),
