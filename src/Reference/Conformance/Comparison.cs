@@ -58,9 +58,11 @@ internal sealed class Comparison(ServerPair pair, int parallel)
                     if (_begun.TryAdd(one.Difference.Signature, true)) Keep(await ShrinkAsync(one, Guesses, stop));
                 }
             }
-            foreach (var one in trial.Cases)
-                if (one.Departure is { } known)
-                    _departures.AddOrUpdate($"{known.Rule} {known.Topic}", one, (_, old) => Shorter(old, one));
+            // Timing can look like a departure too.
+            if (!IsDown && Recording is null && trial.Explained.Any(one => !_departures.ContainsKey(RowOf(one))))
+                trial = await TryAsync(script, Slow, stop);
+            foreach (var one in trial.Explained)
+                _departures.AddOrUpdate(RowOf(one), one, (_, old) => Shorter(old, one));
             Interlocked.Increment(ref _conversations);
             Interlocked.Add(ref _answers, trial.Theirs.Count(exchange => !exchange.IsWaiting));
             lock (_shortest) Recording?.Conversations.Add(script.Number, trial.Theirs);
@@ -82,6 +84,8 @@ internal sealed class Comparison(ServerPair pair, int parallel)
             _shortest.TryRemove(found.Difference.Signature, out _);
             Interlocked.Increment(ref _unrepeated);
         }, stop);
+
+    private static string RowOf(Case one) => $"{one.Departure!.Rule} {one.Departure.Topic}";
 
     private static Case Shorter(Case one, Case other) =>
         (other.Difference.Requests, other.Script.Number).CompareTo((one.Difference.Requests, one.Script.Number)) < 0

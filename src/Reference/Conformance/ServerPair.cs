@@ -8,6 +8,8 @@ internal sealed record Trial(ImmutableArray<Exchange> Theirs, List<Case> Cases)
 {
     public IEnumerable<Case> Unexplained => Cases.Where(one => one.Departure is null);
 
+    public IEnumerable<Case> Explained => Cases.Where(one => one.Departure is not null);
+
     public Case? Like(Case other) =>
         Unexplained.FirstOrDefault(one => one.Difference.Signature == other.Difference.Signature);
 }
