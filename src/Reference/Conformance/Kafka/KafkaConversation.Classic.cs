@@ -174,7 +174,8 @@ internal sealed partial class KafkaConversation
     /// for.</summary>
     private async Task NoteDelayedAsync(Delayed request, ExchangeKind kind, string text)
     {
-        for (var clock = Stopwatch.StartNew(); !request.Response.IsCompleted && clock.Elapsed < Run.Server.Timeout / 2;)
+        var clock = Stopwatch.StartNew();
+        while (!request.Response.IsCompleted && clock.Elapsed < Run.Server.Timeout / 2)
         {
             await Task.WhenAny(request.Response, Task.Delay(kind == ExchangeKind.Write ? Grace : Grace / 4));
             Run.Stop.ThrowIfCancellationRequested();
@@ -185,6 +186,8 @@ internal sealed partial class KafkaConversation
         }
         var isAnswered = request.Response.IsCompleted && _delayed.Remove(request);
         await NoteAsync(kind, request.Api, text, isAnswered ? await request.Take() : Exchange.NothingYet);
+        // Each further step would wait as long for an abandoned request, until the members' sessions expire.
+        if (!isAnswered && clock.Elapsed >= Run.Server.Timeout / 2) throw new ConversationEnded();
     }
 
     private sealed record Delayed(Member Sender, string Api, int Number, Task Response, Func<Task<JsonNode>> Take)
