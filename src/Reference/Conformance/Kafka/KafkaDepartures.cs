@@ -134,7 +134,7 @@ internal static class KafkaDepartures
                 .Any(instances => instances.Distinct().Count() > 1)),
         new("GROUP-CONSUMER-7", "leaving twice", d =>
             d is { Api: "LeaveGroup", Ours: "UNKNOWN_MEMBER_ID", Theirs: NoError }
-            && d.Sent("} {") && !d.Sent(MessageView.MadeUpMember) && d.Follows(Beat)),
+            && d.Our.Request.Split('{', '}') is [_, var first, _, var second, _] && first == second && d.Follows(Beat)),
         new("GROUP-MIGRATE-1", "refused conversions", d => d.Our is { Kind: ExchangeKind.Arrival, IsWaiting: true }
             && d.Before.Last(one => one.Kind != ExchangeKind.Arrival).Shows(Beat, "INVALID_REGULAR_EXPRESSION")),
         new("GROUP-CONSUMER-5", "former epochs", d => d is { Ours: "FENCED_MEMBER_EPOCH", Theirs: NoError }
