@@ -29,7 +29,7 @@ public sealed class KafkaConformance : IDisposable
     [Theory]
     [InlineData("kafka", "[null]")]
     [InlineData("raft", "[]")]
-    public void A_damaged_recording_is_refused(string protocol, string conversation)
+    public void Conform_refuses_a_damaged_recording(string protocol, string conversation)
     {
         var file = _folder.At("damaged.json.gz");
         using (var text = new StreamWriter(new GZipStream(File.Create(file), CompressionMode.Compress)))
@@ -54,7 +54,7 @@ public sealed class KafkaConformance : IDisposable
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task A_wrong_error_is_shrunk_and_can_be_repeated_and_a_closed_connection_is_a_finding()
+    public async Task Conform_shrinks_a_wrong_Produce_error_and_reports_a_closed_connection_in_its_case()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
         cluster.FailNextRequest(KafkaRequest.Produce, ErrorCode.PolicyViolation, times: 1000);
@@ -89,7 +89,7 @@ public sealed class KafkaConformance : IDisposable
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task A_server_that_never_answers_is_a_finding()
+    public async Task Conform_reports_a_server_that_never_answers_ApiVersions()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
