@@ -124,7 +124,7 @@ public partial class Peer
         if (LearnerOf(s, from) is not { Stage: LearnerStage.Asked } learner)
             return Ignore(s, "the sender has no NEWEPOCH to answer");
         if (s.Leading!.CatchUp is not null) return Ignore(s, "the leader has given up its epoch");
-        if (learner.HasVote && IsAhead(s, m) && !MayCatchUpWith(s, from))
+        if (learner.HasVote && IsAhead(s, m) && (m.CurrentEpoch >= s.Leading.Epoch || !MayCatchUpWith(s, from)))
             return Leave(s, "a follower has a more recent history than the leader");
 
         var updated = With(s, learner with

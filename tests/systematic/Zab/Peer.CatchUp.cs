@@ -51,6 +51,14 @@ public class PeerCatchUpTests
     public void A_leader_that_has_won_quickly_steps_down_because_more_links_may_be_opening() =>
         Assert.Null(Third.After(Asking with { IsBackingOff = false }, One.Sends(Ahead)).State.Leading);
 
+    [Theory, InlineData(2), InlineData(3), Trait("Rule", "ZAB-DISC-7")]
+    public void A_leader_steps_down_if_another_leader_has_begun_its_epoch_or_a_later_one(int epoch)
+    {
+        var step = Third.After(Asking, One.Sends(Ahead with { Promised = false, CurrentEpoch = epoch }));
+
+        Assert.Null(step.State.Leading);
+    }
+
     [Fact, Trait("Rule", "ZAB-DISC-11")]
     public void A_leader_keeps_its_current_epoch_if_the_copy_breaks_off()
     {
