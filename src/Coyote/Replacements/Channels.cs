@@ -15,10 +15,10 @@ internal static class Channels
     public static Channel<T> CreateBounded<T>(BoundedChannelOptions options, Action<T>? itemDropped) =>
         Wrap(Channel.CreateBounded(options, Announced(itemDropped)), options);
 
-    public static Channel<T> CreateUnbounded<T>() => Wrap(Channel.CreateUnbounded<T>());
+    public static Channel<T> CreateUnbounded<T>() => Wrap(Channel.CreateUnbounded<T>(), readsWithoutLock: true);
 
     public static Channel<T> CreateUnbounded<T>(UnboundedChannelOptions options) =>
-        Wrap(Channel.CreateUnbounded<T>(options), options);
+        Wrap(Channel.CreateUnbounded<T>(options), options, readsWithoutLock: true);
 
     public static Channel<T> CreateUnboundedPrioritized<T>() => Wrap(Channel.CreateUnboundedPrioritized<T>());
 
@@ -34,6 +34,10 @@ internal static class Channels
             callback(item);
         };
 
-    private static ControlledChannel<T> Wrap<T>(Channel<T> real, ChannelOptions? options = null) =>
-        new(real) { ResumesInline = options is { AllowSynchronousContinuations: true } };
+    private static ControlledChannel<T> Wrap<T>(
+        Channel<T> real, ChannelOptions? options = null, bool readsWithoutLock = false) => new(real)
+        {
+            ResumesInline = options is { AllowSynchronousContinuations: true },
+            ReadsWithoutLock = readsWithoutLock,
+        };
 }

@@ -16,17 +16,31 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
     private readonly List<Wait> _waits = [];
     private readonly bool _isMadeInRun = Control.IsOn;
+    private readonly Task _realCompletion;
 
-    public ControlledChannel(Channel<T> real) =>
+    /// <summary>A real channel ends its <c>Completion</c> only after others can see that it is closed and empty. This
+    /// task follows the real one after a switch.</summary>
+    private readonly TaskCompletionSource? _completion;
+    private bool _isCompleting;
+
+    public ControlledChannel(Channel<T> real)
+    {
         (Reader, Writer) = (new ControlledReader(this, real.Reader), new ControlledWriter(this, real.Writer));
+        _realCompletion = real.Reader.Completion;
+        if (_isMadeInRun && Run.Current is { IsFirstEdition: false })
+            _completion = new(_realCompletion.CreationOptions);
+    }
 
     public bool ResumesInline { get; init; }
+
+    /// <summary>Otherwise, the last read and the end of <c>Completion</c> are one step.</summary>
+    public bool ReadsWithoutLock { get; init; }
 
     public Func<CancellationToken, OperationCanceledException> Cancellation { get; init; } = token => new(token);
 
     private bool IsControlled => _isMadeInRun || Control.FullRun is not null;
 
-    private TResult Step<TResult>(Func<TResult> call)
+    private TResult Step<TResult>(Func<TResult> call, bool closes = false)
     {
         if (!IsControlled)
         {
@@ -46,7 +60,31 @@ internal sealed class ControlledChannel<T> : Channel<T>
         finally
         {
             SchedulingPoint.Resume();
+            if (_completion is not null && _realCompletion.IsCompleted && !_isCompleting)
+                Complete(_completion, switchesFirst: closes || ReadsWithoutLock);
             Wake();
+        }
+    }
+
+    private void Complete(TaskCompletionSource completion, bool switchesFirst)
+    {
+        _isCompleting = true;
+        try
+        {
+            if (!switchesFirst) return;
+            if (ExploredThread.Current is { } explored)
+            {
+                explored.Access(explored.Execution.LocationOf(this), writes: true, "completes the channel");
+                explored.Changes(this);
+            }
+            else Operation.ScheduleNext();
+        }
+        finally
+        {
+            completion.SetFromTask(_realCompletion);
+
+            // As in .NET, the error doesn't count as unobserved, because the readers get it too.
+            _ = completion.Task.Exception;
         }
     }
 
@@ -109,6 +147,8 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
     private void Wake()
     {
+        // Those that waited for the close find Completion ended.
+        if (_isCompleting && !_completion!.Task.IsCompleted) return;
         while (TakeOne() is { } wait)
         {
             if (ResumesInline && Run.Current is { IsFirstEdition: false }) wait.End();
@@ -151,7 +191,7 @@ internal sealed class ControlledChannel<T> : Channel<T>
             get
             {
                 ExploredThread.Current?.Changes(channel);
-                return Internals.Adopt(real.Completion);
+                return Internals.Adopt(channel._completion?.Task ?? real.Completion);
             }
         }
 
@@ -189,7 +229,7 @@ internal sealed class ControlledChannel<T> : Channel<T>
     {
         public override bool TryWrite(T item) => channel.Step(() => real.TryWrite(item));
 
-        public override bool TryComplete(Exception? error) => channel.Step(() => real.TryComplete(error));
+        public override bool TryComplete(Exception? error) => channel.Step(() => real.TryComplete(error), closes: true);
 
         public override ValueTask WriteAsync(T item, CancellationToken cancellation) =>
             channel.StepAsync(own => real.WriteAsync(item, own), cancellation);

@@ -157,6 +157,29 @@ public partial class Exhaustive
             void Wait(int own) => waits[own] = Task.Delay(Timeout.Infinite, token);
         }));
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_channel_can_be_closed_and_empty_before_its_Completion_ends(bool byLastRead) =>
+        FailsInBothSearches("Assert.True", () =>
+        {
+            var channel = Channel.CreateUnbounded<int>();
+            if (byLastRead) _ = channel.Writer.TryWrite(1) && channel.Writer.TryComplete();
+            return Task.WhenAll(Task.Run(End), Task.Run(End));
+
+            void End() => Assert.True((byLastRead ? channel.Reader.TryRead(out _) : channel.Writer.TryComplete())
+                || channel.Reader.Completion.IsCompleted);
+        });
+
+    [Fact]
+    public void A_reader_that_awaited_the_close_finds_Completion_ended() => Assert.True(CoyoteTest.Explore(async () =>
+    {
+        var channel = Channel.CreateUnbounded<int>();
+        var wait = channel.Reader.WaitToReadAsync();
+        var others = Task.WhenAll(Task.Run(() => channel.Writer.Complete()), Task.Run(() => channel.Reader.Count));
+        Assert.False(await wait);
+        Assert.True(channel.Reader.Completion.IsCompleted);
+        await others;
+    }).IsComplete);
+
     [Fact]
     public void A_race_with_a_BCL_method_as_a_channels_itemDropped_callback_is_found() =>
         Assert.Contains("Assert.False", Failure(() =>
