@@ -85,6 +85,8 @@ mkdir -p -m 777 bitnami{,/kafka{,/data},/zookeeper{,/data}} conf data datalog ka
 chmod +t tmp
 
 # Scripts for Confluent's images write into their working folder. Those for other images start in /, which an image
-# can't make writable. So the working folder is Confluent's, with a link to each name in /.
+# can't make writable. So the working folder is Confluent's, with a link to each name in /. The links are relative, or
+# a tool that walks this folder would walk the whole machine.
+names=(* ../programs/*)
 mkdir -p -m 777 home/appuser
-for name in * ../programs/*; do ln -s "/${name##*/}" home/appuser; done
+for name in "${names[@]}"; do ln -s "../../${name##*/}" home/appuser; done
