@@ -20,6 +20,9 @@ internal static class KafkaDepartures
             && (d.Ours == "NOT_LEADER_OR_FOLLOWER"
                 || (d is { Ours: NoError, Theirs: OutOfOrder } && d.Follows("Produce", "TransactionalId=", "Error=")))),
         new("REPL-IDEM-8", "overtaking", d => d is { Ours: NoError, Theirs: OutOfOrder } && FollowsLateDuplicate(d)),
+        new("REPL-IDEM-8", "overtaking", d => d is { Api: "Produce", Ours: OutOfOrder, Theirs: NoError }
+            && d.Before.Any(one => one.Shows("Produce", "TransactionalId=", "Error=") && VersionOf(one) < 12)
+            && VersionOf(d.Our) >= 12),
         new("REPL-IDEM-2", "duplicates", d =>
             d is { Field: "Topics.Partitions.LogAppendTimeMs", Ours: "-1", Theirs: ['t', '+', ..] }
                 && d.Sent("Sequence=")),
@@ -125,6 +128,8 @@ internal static class KafkaDepartures
             && (!d.Sent("SubscribedTopicNames=[…a") || d.Follows(Beat, "…b]")), ChangesState: true),
         new("GROUP-MIGRATE-4", "downgrades", d => IsMixed(d) && d.Field.Contains("Assignment", StringComparison.Ordinal)
             && (d.Follows(Beat, "MemberEpoch=-1}") || d.Follows("LeaveGroup")), ChangesState: true),
+        new("GROUP-MIGRATE-1", "conversion", d => d.Field.Contains("Assignment", StringComparison.Ordinal) && IsMixed(d)
+            && d.Follows("SyncGroup") && d.Follows("JoinGroup", "REBALANCE_IN_PROGRESS"), ChangesState: true),
         new("GROUP-ASSIGN-4", "revoking twice", d => d.Field.Contains("Assignment", StringComparison.Ordinal)
             && Revocations(d) > 1, ChangesState: true),
         new("GROUP-CONSUMER-3", "small changes", d => d is { Field: "Groups.Members.RackId", Ours: "null" }),
@@ -148,6 +153,8 @@ internal static class KafkaDepartures
         new("GROUP-CONSUMER-3", "small changes", d => "012".Any(n => ((string[])["JoinGroup", Beat]).All(api =>
             d.Before.Append(d.Our).Any(one => one.MayHaveChanged && one.Shows(api, $"InstanceId=static{n}")))),
             ChangesState: true),
+        new("GROUP-CONSUMER-3", "small changes", d => IsMixed(d) && HasOmittedInstance(d)
+            && (d.Sent("InstanceId=") || d.Field.EndsWith("InstanceId", StringComparison.Ordinal)), ChangesState: true),
     ];
 
     private static Departure[] OfErrors() =>
@@ -204,6 +211,13 @@ internal static class KafkaDepartures
         let id = $"MemberId={one.Answer["MemberId"]}"
         where !d.Follows("JoinGroup", id, "GenerationId=")
         select id;
+
+    /// <summary>Whether a static member has joined again without its instance id.</summary>
+    private static bool HasOmittedInstance(Difference d) => d.Before.Any(one => one is { Api: "JoinGroup" }
+        && one.MayHaveChanged && FieldOf(one, "GroupInstanceId") is null && FieldOf(one, "MemberId") is { } member
+        && d.Follows("JoinGroup", "GroupInstanceId=", member));
+
+    private static int VersionOf(Exchange exchange) => int.Parse(exchange.Request.Split(' ')[1][1..], provider: null);
 
     private static bool IsMixed(Difference d) => d.Follows(Beat, "Assignment=") && d.Follows("JoinGroup");
 
