@@ -147,8 +147,6 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
     private void Wake()
     {
-        // Those that waited for the close find Completion ended.
-        if (_isCompleting && !_completion!.Task.IsCompleted) return;
         while (TakeOne() is { } wait)
         {
             if (ResumesInline && Run.Current is { IsFirstEdition: false }) wait.End();
@@ -158,6 +156,8 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
     private Wait? TakeOne()
     {
+        // Those that waited for the close find Completion ended.
+        if (_isCompleting && !_completion!.Task.IsCompleted) return null;
         lock (_waits)
         {
             var over = _waits.Find(wait => wait.IsOver());

@@ -169,16 +169,32 @@ public partial class Exhaustive
                 || channel.Reader.Completion.IsCompleted);
         });
 
-    [Fact]
-    public void A_reader_that_awaited_the_close_finds_Completion_ended() => Assert.True(CoyoteTest.Explore(async () =>
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_reader_that_awaited_the_close_finds_Completion_ended(bool inline)
     {
-        var channel = Channel.CreateUnbounded<int>();
-        var wait = channel.Reader.WaitToReadAsync();
-        var others = Task.WhenAll(Task.Run(() => channel.Writer.Complete()), Task.Run(() => channel.Reader.Count));
-        Assert.False(await wait);
-        Assert.True(channel.Reader.Completion.IsCompleted);
-        await others;
-    }).IsComplete);
+        CoyoteTest.Run(Test, runs: 200);
+        Assert.True(CoyoteTest.Explore(Test).IsComplete);
+
+        Task Test()
+        {
+            var channel = Channel.CreateUnbounded<int>(new() { AllowSynchronousContinuations = inline });
+            return Task.WhenAll(Read(), Read(),
+                Task.Run(() => channel.Writer.TryWrite(1)), Task.Run(() => channel.Writer.Complete()));
+
+            async Task Read()
+            {
+                try
+                {
+                    await channel.Reader.ReadAsync().ConfigureAwait(false);
+                    Assert.Equal(0, channel.Reader.Count);
+                }
+                catch (ChannelClosedException)
+                {
+                    Assert.True(channel.Reader.Completion.IsCompleted);
+                }
+            }
+        }
+    }
 
     [Fact]
     public void A_race_with_a_BCL_method_as_a_channels_itemDropped_callback_is_found() =>
