@@ -37,7 +37,9 @@ internal sealed class ConformReport(string address, string? against, string pref
     public int End(Protocol protocol, Survey survey, Comparison comparison, bool hasLeftovers, bool isInterrupted)
     {
         var (last, departures) = (comparison.LastRequests, comparison.Departures);
-        List<Case> differences = [.. comparison.Differences, .. last];
+        // One answer can differ in several fields.
+        var answers = comparison.Differences.DistinctBy(one => ($"{one.Script}", one.Difference.Before.Length));
+        List<Case> differences = [.. answers, .. last];
         foreach (var one in departures) PrintDeparture(one);
         foreach (var (i, one) in differences.Index()) PrintDifference($"{i + 1} of {differences.Count}", one, protocol);
         Screen.Line($"\n{comparison.Conversations:N0} conversations with {comparison.Answers:N0} answers in "

@@ -30,6 +30,9 @@ internal static class KafkaDepartures
             && "89abc".Any(digit => d.Sent($"Attributes=0x{digit} "))),
         new("FETCH-READ-2", "zstd", d => d is { Api: "Fetch", Ours: "UNSUPPORTED_COMPRESSION_TYPE" }
             && d.Before.Any(one => one.Shows(one.Api, "Value=zstd"))),
+        new("FETCH-READ-3", "sessions", d => !d.IsOfError && d.Our.Shows("Fetch", " MaxBytes=1 ", "SessionId=session#")
+            && d.Before.Any(one => one.Shows("Fetch", "SessionEpoch=0 ", "Records="))
+            && FirstServed(d.Our) is { } ours && FirstServed(d.Their) is { } theirs && ours != theirs),
         new("LOG-READ-4", "largest timestamp", d => !d.IsOfError && d.Our.Shows("ListOffsets", "Timestamp=-3")
             && (d.Follows("DeleteRecords") || d.Follows("Produce", "@-1") || d.Follows("Produce", "TransactionalId="))),
     ];
@@ -53,6 +56,8 @@ internal static class KafkaDepartures
             && (last.Shows("Produce", OutOfOrder) || last.Shows("Produce", "INVALID_RECORD")), ChangesState: true),
         new("REPL-TXN-3", "refused batches", d => d.Api is "DescribeTransactions" or "ListTransactions"
             && FollowsLateDuplicate(d), ChangesState: true),
+        new("REPL-TXN-3", "refused batches", d => d is { Api: "EndTxn", Ours: "INVALID_TXN_STATE", Theirs: NoError }
+            && FollowsLateDuplicate(d)),
         new("TXN-INIT-2", "zombies", d => d.Our.Shows("DescribeTransactions", "Ongoing")
             && d.Before is [.., var last] && last.Shows("InitProducerId", "Error="), ChangesState: true),
         new("TXN-INIT-2", "zombies", d =>
@@ -216,6 +221,12 @@ internal static class KafkaDepartures
     private static bool HasOmittedInstance(Difference d) => d.Before.Any(one => one is { Api: "JoinGroup" }
         && one.MayHaveChanged && FieldOf(one, "GroupInstanceId") is null && FieldOf(one, "MemberId") is { } member
         && d.Follows("JoinGroup", "GroupInstanceId=", member));
+
+    private static string? FirstServed(Exchange fetch) => (
+        from topic in fetch.Answer["Topics"]?.AsArray() ?? []
+        from partition in topic!["Partitions"]?.AsArray() ?? []
+        where Exchange.Text(partition).Contains("Records=[{", StringComparison.Ordinal)
+        select $"{partition!["Index"]}").FirstOrDefault();
 
     private static int VersionOf(Exchange exchange) => int.Parse(exchange.Request.Split(' ')[1][1..], provider: null);
 
