@@ -133,6 +133,9 @@ internal static class KafkaDepartures
             && (!d.Sent("SubscribedTopicNames=[…a") || d.Follows(Beat, "…b]")), ChangesState: true),
         new("GROUP-MIGRATE-4", "downgrades", d => IsMixed(d) && d.Field.Contains("Assignment", StringComparison.Ordinal)
             && (d.Follows(Beat, "MemberEpoch=-1}") || d.Follows("LeaveGroup")), ChangesState: true),
+        new("GROUP-MIGRATE-4", "downgrades", d => d is { Theirs: "ILLEGAL_GENERATION" } && IsMixed(d)
+            && d.Ours is NoError or "REBALANCE_IN_PROGRESS" && d.Before.Count(one => one.MayHaveChanged
+                && (one.Shows(Beat, "MemberEpoch=-1}") || one.Api == "LeaveGroup")) > 1),
         new("GROUP-MIGRATE-1", "conversion", d => d.Field.Contains("Assignment", StringComparison.Ordinal) && IsMixed(d)
             && d.Follows("SyncGroup") && d.Follows("JoinGroup", "REBALANCE_IN_PROGRESS"), ChangesState: true),
         new("GROUP-ASSIGN-4", "revoking twice", d => d.Field.Contains("Assignment", StringComparison.Ordinal)
