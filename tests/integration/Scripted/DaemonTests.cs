@@ -23,11 +23,14 @@ public sealed class DaemonTests : IAsyncLifetime
             cd /
             "$0" zookeeper-server-stop.sh || "$0" kafka-server-stop.sh --node-id=2 ||
               "$0" kafka-server-stop.sh --process-role=broker || echo running
+            mv "$OLDPWD/config" "$OLDPWD/gone"
+            "$0" kafka-server-stop.sh --node-id=1 2>&1 | grep -o 'keeps running'
+            mv "$OLDPWD/gone" "$OLDPWD/config"
             "$0" kafka-server-stop.sh --node-id=1
             while SIGNAL=0 "$0" kafka-server-stop.sh >/dev/null; do :; done
             """);
 
-        Assert.Matches("^No zookeeper server to stop\n(No kafka server to stop\n){2}running$", output);
+        Assert.Matches("^No zookeeper server to stop\n(No kafka server to stop\n){2}running\nkeeps running$", output);
     }
 
     [InstalledFact(Installed.Linux)]

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Reference.Hosting;
 
 namespace Reference.Commands;
 
@@ -25,7 +26,7 @@ internal static class StopTools
 
     private static async Task<int> SignalAsync(string kind, Func<RunningServer, bool> isMeant)
     {
-        string[] pids = [.. RunningServer.All().Where(isMeant).Select(server => $"{server.Pid}")];
+        string[] pids = [.. RunningServer.All().Where(IsMeant).Select(server => $"{server.Pid}")];
         if (pids is [])
         {
             Screen.Line($"No {kind} server to stop");
@@ -34,5 +35,18 @@ internal static class StopTools
         using var kill = Process.Start("/bin/sh", ["-c", """s=${SIGNAL:-TERM}; kill -s "${s#SIG}" $@""", "", .. pids]);
         await kill.WaitForExitAsync();
         return kill.ExitCode;
+
+        bool IsMeant(RunningServer server)
+        {
+            try
+            {
+                return isMeant(server);
+            }
+            catch (UserError unreadable)
+            {
+                Screen.Warn($"process {server.Pid} keeps running, as its settings are unknown: {unreadable.Message}");
+                return false;
+            }
+        }
     }
 }
