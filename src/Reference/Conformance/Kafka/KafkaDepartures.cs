@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using static Reference.Conformance.Difference;
 
 namespace Reference.Conformance.Kafka;
@@ -30,9 +31,10 @@ internal static class KafkaDepartures
             && "89abc".Any(digit => d.Sent($"Attributes=0x{digit} "))),
         new("FETCH-READ-2", "zstd", d => d is { Api: "Fetch", Ours: "UNSUPPORTED_COMPRESSION_TYPE" }
             && d.Before.Any(one => one.Shows(one.Api, "Value=zstd"))),
-        new("FETCH-READ-3", "sessions", d => !d.IsOfError && d.Our.Shows("Fetch", " MaxBytes=1 ", "SessionId=session#")
-            && d.Before.Any(one => one.Shows("Fetch", "SessionEpoch=0 ", "Records="))
-            && FirstServed(d.Our) is { } ours && FirstServed(d.Their) is { } theirs && ours != theirs),
+        new("FETCH-READ-3", "sessions", d => !d.IsOfError && d.Sent("SessionId=session#")
+            && (d.Sent(" MaxBytes=1 ") || d.Sent(" MaxBytes=1}") || d.Follows("Fetch", " MaxBytes=1}"))
+            && d.Follows("Fetch", "SessionEpoch=0 ", "Records=")
+            && (Served(d.Our), Served(d.Their)) is ([_, ..] ours, [_, ..] theirs) && ours != theirs),
         new("LOG-READ-4", "largest timestamp", d => !d.IsOfError && d.Our.Shows("ListOffsets", "Timestamp=-3")
             && (d.Follows("DeleteRecords") || d.Follows("Produce", "@-1") || d.Follows("Produce", "TransactionalId="))),
     ];
@@ -225,11 +227,12 @@ internal static class KafkaDepartures
         && one.MayHaveChanged && FieldOf(one, "GroupInstanceId") is null && FieldOf(one, "MemberId") is { } member
         && d.Follows("JoinGroup", "GroupInstanceId=", member));
 
-    private static string? FirstServed(Exchange fetch) => (
-        from topic in fetch.Answer["Topics"]?.AsArray() ?? []
+    /// <summary>Lists the partitions for which a fetch has got records.</summary>
+    private static string Served(Exchange fetch) => string.Join(' ',
+        from topic in (fetch.Answer as JsonObject)?["Topics"]?.AsArray() ?? []
         from partition in topic!["Partitions"]?.AsArray() ?? []
         where Exchange.Text(partition).Contains("Records=[{", StringComparison.Ordinal)
-        select $"{partition!["Index"]}").FirstOrDefault();
+        select partition!["Index"]);
 
     private static int VersionOf(Exchange exchange) => int.Parse(exchange.Request.Split(' ')[1][1..], provider: null);
 
