@@ -12,7 +12,6 @@ namespace Reference.Integration.Storage;
 /// <summary>A killed process leaves changes in the page cache, which its successor sees although a power failure can
 /// still undo them. Each test kills a process at each of its writes, and then cuts the power at each write of the
 /// restart.</summary>
-[Trait("Tier", "Full")]
 public sealed class PowerFailureAfterKill
 {
     private const int Records = 6, OutcomesOfEachFailure = 16;
@@ -25,7 +24,7 @@ public sealed class PowerFailureAfterKill
         Compaction = new(MinDirtyRatio: 0, MinLagMs: 0, TombstonesKeptMs: 0),
     };
 
-    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-MOVE-2")]
+    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-MOVE-2"), Trait("Tier", "Nightly")]
     public Task An_interrupted_move_between_log_dirs_leaves_exactly_one_complete_log() => SweepAsync(async machine =>
         {
             var (folders, log) = await FillAsync(machine);
@@ -38,7 +37,7 @@ public sealed class PowerFailureAfterKill
         restart: machine => OpenLog(machine),
         check: machine => Assert.Equal(Records, OpenLog(machine).EndOffset));
 
-    [Fact, Trait("Rule", "LOG-RECOVER-7")]
+    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Tier", "Full")]
     public Task Truncated_records_never_return_under_a_later_leader_epoch() => SweepAsync(async machine =>
         {
             var (folders, _) = await FillAsync(machine);
@@ -51,7 +50,7 @@ public sealed class PowerFailureAfterKill
             Assert.InRange(log.EndOffset, 1, log.Epochs.Last == 4 ? 1 : Records);
         });
 
-    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-COMPACT-5")]
+    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-COMPACT-5"), Trait("Tier", "Full")]
     public Task An_interrupted_compaction_keeps_a_record_that_is_the_latest_of_its_key() => SweepAsync(async machine =>
         {
             var (_, log) = await FillAsync(machine);
@@ -63,7 +62,7 @@ public sealed class PowerFailureAfterKill
         restart: machine => OpenLog(machine),
         check: machine => Assert.Equal(3, new RecordBatch(LogOnDisk.ReadAll(OpenLog(machine), from: 3)).BaseOffset));
 
-    [Fact, Trait("Rule", "ZAB-DISK-7")]
+    [Fact, Trait("Rule", "ZAB-DISK-7"), Trait("Tier", "Full")]
     public Task A_ZooKeeper_server_can_still_vote_after_an_interrupted_transaction_log_roll() =>
         SweepAsync(async machine =>
             {
@@ -73,7 +72,7 @@ public sealed class PowerFailureAfterKill
             restart: machine => Recovery.Run(machine.A, NullLogger.Instance),
             check: machine => Assert.True(Recovery.Run(machine.A, NullLogger.Instance).Durable.HasVote));
 
-    [Fact, Trait("Rule", "ZAB-DISK-9")]
+    [Fact, Trait("Rule", "ZAB-DISK-9"), Trait("Tier", "Nightly")]
     public Task A_ZooKeeper_server_recovers_its_log_after_an_interrupted_move_to_dataLogDir() =>
         SweepAsync(async machine =>
             {

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Reference.Integration.Transactions;
 
 /// <summary>Runs unmodified clients with transactions against brokers in processes of their own.</summary>
-[Collection(SharedCluster.Name), Trait("Tier", "Full")]
+[Collection(SharedCluster.Name)]
 public sealed class ExactlyOnce(LocalClusterFixture fixture, ITestOutputHelper output)
 {
     public const int Partitions = 3;
@@ -17,7 +17,7 @@ public sealed class ExactlyOnce(LocalClusterFixture fixture, ITestOutputHelper o
 
     private string Bootstrap => fixture.Cluster.Bootstrap;
 
-    [InstalledFact(Installed.Kafkajs)]
+    [InstalledFact(Installed.Kafkajs), Trait("Tier", "Nightly")]
     public async Task Each_input_is_processed_exactly_once_across_ten_kills_of_brokers_and_processors()
     {
         await fixture.EnsureServingAsync();
@@ -46,7 +46,7 @@ public sealed class ExactlyOnce(LocalClusterFixture fixture, ITestOutputHelper o
         }
     }
 
-    [InstalledFact(Installed.Kcat)]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_commits_at_the_end_of_its_input_and_aborts_when_it_is_stopped()
     {
         await fixture.EnsureServingAsync();

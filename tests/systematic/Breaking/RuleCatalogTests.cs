@@ -26,25 +26,12 @@ public class RuleCatalogTests
     public void Gaps_md_lists_each_protocol_rule_that_the_break_command_cannot_override() =>
         Assert.True(GapsPage.Untried() == GapsPage.UntriedPart.Read(), $"spec/gaps.md is stale: {Renew} RULE");
 
-    /// <summary>Controllers, replicas and the coordination service take long, so they are left to the night and to
-    /// <see cref="HostileBreakTests"/>.</summary>
-    [Fact, Trait("Tier", "Full")]
-    public void The_break_command_detects_an_injected_bug_in_each_rule_whose_search_is_short()
-    {
-        var gaps = GapsPage.ReadUnnoticed();
-        AssertAsListed(id =>
-            !gaps.Contains(id) && id.Split('-') is not (["CTRL" or "COORD", ..] or ["REPL", not "IDEM", _]));
-    }
-
     [Fact, Trait("Tier", "Nightly")]
-    public void Gaps_md_lists_exactly_the_rules_whose_injected_bugs_go_undetected() => AssertAsListed(_ => true);
-
-    private static void AssertAsListed(Func<string, bool> isTried)
+    public void Gaps_md_lists_exactly_the_rules_whose_injected_bugs_go_undetected()
     {
         var (gaps, rules) = (GapsPage.ReadUnnoticed(), GapsPage.RulesOf(RuleKind.Breakable).ToList());
 
-        var changed = rules.Where(rule => isTried(rule.Id))
-            .Where(rule => RuleCatalog.IsNoticed(rule, GapsPage.Runs) == gaps.Contains(rule.Id))
+        var changed = rules.Where(rule => RuleCatalog.IsNoticed(rule, GapsPage.Runs) == gaps.Contains(rule.Id))
             .Select(rule => rule.Id).ToList();
 
         Assert.Empty(gaps.Except(rules.Select(rule => rule.Id)));

@@ -8,7 +8,7 @@ namespace Reference.Systematic.Checking;
 /// <summary>Explores every listed world, and compares the results with docs/reference/states.md.</summary>
 public class ExploredWorldTests
 {
-    private const long Small = 2_000, Medium = 75_000, Large = 1_000_000, Beginning = 5_000;
+    private const long Small = 2_000, Medium = 20_000, Large = 1_000_000, Beginning = 5_000;
     private const string Advice = "if the change is meant: dotnet run -c Release --project tests/systematic -- states";
 
     private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();

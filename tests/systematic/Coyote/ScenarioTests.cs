@@ -51,7 +51,7 @@ public class ClusterScenarioTests(Xunit.Abstractions.ITestOutputHelper output)
         AssertReplays(found);
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("failover"), InlineData("epoch"), InlineData("heartbeat"), InlineData("half-dead")]
     public void Without_a_bug_a_scenario_is_clean(string scenario) =>
         AssertClean(Search(new(scenario), "pct", 5).Then(Search(new(scenario), "delay", 5, seed: 2)), schedules: 10);

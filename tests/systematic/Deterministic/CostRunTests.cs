@@ -4,7 +4,7 @@ using Reference.Deterministic.Width;
 namespace Reference.Systematic.Deterministic;
 
 /// <summary>Compares the costs of each request at two sizes. Timers and pools of buffers add some noise.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public class CostRunTests
 {
     private const int Few = 50, Many = 500, NoiseSteps = 250_000, NoiseBytes = 8_000_000;

@@ -7,7 +7,6 @@ namespace Reference.Systematic.Deterministic;
 
 /// <summary>Each plan has just the visitors or the fault that its bug needs, so that nearly any seed finds it.
 /// </summary>
-[Trait("Tier", "Full")]
 public class HostPropertiesTests
 {
     private static readonly Mix Ensemble =
@@ -25,14 +24,15 @@ public class HostPropertiesTests
     };
 
     [Theory, Trait("Rule", "LIMIT-INV-3"), InlineData("unfair-session"), InlineData("unfair-fetcher")]
+    [Trait("Tier", "Full")]
     public void A_partition_that_gets_no_turn_in_fetches_is_found(string bug) =>
         Assert.StartsWith("LIMIT-INV-3", FirstFinding(Visited(Visiting.Streamer, bug)));
 
-    [Fact, Trait("Rule", "LIMIT-INV-4")]
+    [Fact, Trait("Rule", "LIMIT-INV-4"), Trait("Tier", "Full")]
     public void A_flush_that_misses_flush_ms_is_found() =>
         Assert.Contains("a flush was due", FirstFinding(Visited(Visiting.Streamer, "no-flush-deadline")));
 
-    [Fact, Trait("Rule", "LIMIT-INV-4")]
+    [Fact, Trait("Rule", "LIMIT-INV-4"), Trait("Tier", "Full")]
     public void A_WriteOverdue_that_later_inputs_postpone_is_found() => Assert.Contains("WriteOverdue was due",
         FirstFinding(new(1, 1, BrokersFlush: false, [new(0, 5000, FaultKind.StalledDisk, 1)])
         {
@@ -40,7 +40,7 @@ public class HostPropertiesTests
             Mix = Ensemble,
         }));
 
-    [Fact, Trait("Rule", "LIMIT-INV-4")]
+    [Fact, Trait("Rule", "LIMIT-INV-4"), Trait("Tier", "Full")]
     public void A_broker_that_stays_although_its_flushes_stall_is_found() => Assert.Contains("withdrawal was due",
         FirstFinding(new(1, 1, BrokersFlush: true, [new(0, 0, FaultKind.StalledDisk, 4)])
         {
@@ -48,13 +48,13 @@ public class HostPropertiesTests
             Mix = new(Focus.HalfDead, 0, ZnodeMs: 500, SnapCount: 300, 0) { Shape = Shape.OneEnsembleServer },
         }));
 
-    [Theory, Trait("Rule", "LIMIT-INV-5")]
+    [Theory, Trait("Rule", "LIMIT-INV-5"), Trait("Tier", "Full")]
     [InlineData("unstored-epoch", "leader-epoch-checkpoint"), InlineData("unstored-rack", "/brokers/ids")]
     [InlineData("stale-checkpoint", "replication-offset-checkpoint"), InlineData("unstored-regex", "ConsumerRecord")]
     public void A_broker_that_stores_less_than_its_core_has_asked_is_found(string bug, string where) =>
         Assert.Matches($"^LIMIT-INV-5.*{where}", FirstFinding(Visited(Visiting.CarelessMembers, bug)));
 
-    [Fact, Trait("Rule", "LIMIT-INV-5")]
+    [Fact, Trait("Rule", "LIMIT-INV-5"), Trait("Tier", "Full")]
     public void A_reconfig_that_is_logged_without_its_members_is_found() => Assert.Matches("^LIMIT-INV-5.*members",
         FirstFinding(new(1, 1, BrokersFlush: false, [])
         {
@@ -62,20 +62,20 @@ public class HostPropertiesTests
             Mix = Ensemble with { Fourth = Fourth.Voter, ChangesMembers = true },
         }));
 
-    [Fact, Trait("Rule", "LIMIT-INV-6")]
+    [Fact, Trait("Rule", "LIMIT-INV-6"), Trait("Tier", "Full")]
     public void A_registration_that_conceals_a_power_failure_is_found() => Assert.StartsWith("LIMIT-INV-6",
         FirstFinding(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.PowerLoss, 4)]) { Bug = "concealed-loss" }));
 
-    [Fact, Trait("Rule", "LIMIT-INV-7")]
+    [Fact, Trait("Rule", "LIMIT-INV-7"), Trait("Tier", "Full")]
     public void A_broker_that_misses_a_topics_new_setting_is_found() =>
         Assert.Contains("obey a topic's new setting", FirstFinding(Visited(Visiting.Nobody, "unwatched-settings")));
 
-    [Theory, Trait("Rule", "LIMIT-INV-8")]
+    [Theory, Trait("Rule", "LIMIT-INV-8"), Trait("Tier", "Nightly")]
     [InlineData("lost-response", "owes the result of DeleteRecords"), InlineData("kept-slot", "closed connections")]
     public void What_a_broker_leaves_behind_is_found(string bug, string finding) => Assert.Contains(finding,
         FirstFinding(Visited(Visiting.CarelessProducer, bug) with { Minutes = 1, HasTwoLogDirs = true }));
 
-    [Fact, Trait("Rule", "LIMIT-INV-9"), Trait("Rule", "TXN-ADD-2")]
+    [Fact, Trait("Rule", "LIMIT-INV-9"), Trait("Rule", "TXN-ADD-2"), Trait("Tier", "Nightly")]
     public void Retries_of_AddPartitionsToTxn_that_feed_an_overload_are_found()
     {
         var plan = Visited(Visiting.Nobody, "repeated-add");
@@ -84,6 +84,7 @@ public class HostPropertiesTests
     }
 
     [Theory, Trait("Rule", "LIMIT-INV-9"), Trait("Rule", "LIMIT-LOOP-5"), InlineData(1), InlineData(3)]
+    [Trait("Tier", "Nightly")]
     public void Followers_that_flush_each_batch_stay_in_the_ISR_during_a_burst_of_Produce_requests(int seed) =>
         Assert.Empty(Correct.Run(new(seed, Minutes: 0, BrokersFlush: true, [])
         {

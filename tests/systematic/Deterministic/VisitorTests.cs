@@ -4,17 +4,16 @@ using static Reference.Systematic.Deterministic.SimulatorTests;
 
 namespace Reference.Systematic.Deterministic;
 
-[Trait("Tier", "Full")]
 public class VisitorTests
 {
     // With E28, a member misses either a new partition, or a revocation, for which it is then removed.
-    [Theory]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("E28", "GROUP-LIVE-3|GROUP-INV-7|GROUP-INV-13"), InlineData("E29", "GROUP-INV-17")]
     [InlineData("E30", "GROUP-INV-17"), InlineData("E31", "GROUP-INV-15")]
     public void Simulated_consumers_expose_known_bugs_of_the_consumer_group_protocol(string bug, string property) =>
         Assert.Matches(property, FirstFinding(Visited(Visiting.CarelessMembers, bug)));
 
-    [Fact]
+    [Fact, Trait("Tier", "Nightly")]
     public void Additional_simulated_clients_increase_input_and_branch_coverage()
     {
         const string Input = "Groups.RegexMatched", Method = "Groups.ConsumerGroups.OnRegexMatched (";

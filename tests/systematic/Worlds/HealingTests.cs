@@ -20,7 +20,7 @@ public class HealingTests
             }
     }
 
-    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1")]
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-LIVE-1")]
     public void An_ensemble_recovers_at_any_moment_of_a_simulated_run()
     {
         var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 100);

@@ -11,7 +11,7 @@ public class TimedTests
 {
     [Theory, InlineData(1), InlineData(2)]
     [Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void Simulated_runs_with_clocks_break_no_invariant_and_reach_every_goal(ulong seed)
     {
         var result = SimulatedRuns.Run("timed3", () => LivenessWorlds.Timed3(), seed, runs: 300, stepsPerRun: 1500);

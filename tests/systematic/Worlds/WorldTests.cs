@@ -10,7 +10,7 @@ namespace Reference.Systematic.Worlds;
 /// invariants must hold.</summary>
 public class WorldTests
 {
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData(1)]
     [InlineData(20)]
     public void Simulated_runs_of_an_ensemble_break_no_invariant_and_reach_every_goal(ulong seed) =>
