@@ -13,7 +13,7 @@ public sealed partial class Views
 {
     private const string Markup = "<img src=x>\"&";
 
-    [InstalledFact(Installed.Chromium)]
+    [InstalledFact(Installed.Chromium), Trait("Tier", "Full")]
     public Task A_user_follows_the_bug_in_Raft_and_tries_another_branch() => Showing(new HastyRaft(), async site =>
     {
         await using var tab = await browser.OpenAsync(site, isPhone: true);
@@ -35,7 +35,7 @@ public sealed partial class Views
         await tab.Shows(".kick", "Breaks in step 12");
     });
 
-    [InstalledFact(Installed.Chromium)]
+    [InstalledFact(Installed.Chromium), Trait("Tier", "Full")]
     public Task An_exception_shows_its_stack_and_its_message_as_text() => Showing(new Throwing(), async site =>
     {
         await using var tab = await browser.OpenAsync(site);
@@ -45,7 +45,7 @@ public sealed partial class Views
         await Assertions.Expect(tab.Page.Locator("img")).ToHaveCountAsync(0);
     });
 
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData("GET", "?run=9.9&step=7", "localhost", 200, "Step 1 of this address isn't possible")]
     [InlineData("GET", "?run=<b>", "localhost", 400, "&lt;b&gt;")]
     [InlineData("GET", "nowhere.css", "localhost", 404, "no such page")]
@@ -60,7 +60,7 @@ public sealed partial class Views
             Assert.Contains(text, await response.Content.ReadAsStringAsync());
         });
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_protocol_is_not_shown_on_a_port_that_is_taken() => Assert.Contains("choose another",
         Assert.Throws<IOException>(() => new Throwing().Show(null, new Uri(browser.Url).Port, null, new(true)))
             .Message);

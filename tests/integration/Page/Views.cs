@@ -8,7 +8,7 @@ using StbImageSharp;
 
 namespace Reference.Integration.Page;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name)]
 public sealed partial class Views(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private static readonly (string Address, string Text)[] All =
@@ -28,7 +28,7 @@ public sealed partial class Views(BrowserFixture browser) : IClassFixture<Browse
         }
         """;
 
-    [InstalledFact(Installed.Chromium, Installed.Python)]
+    [InstalledFact(Installed.Chromium, Installed.Python), Trait("Tier", "Nightly")]
     public async Task Every_view_of_the_exported_page_is_accessible_on_a_phone_from_another_web_server()
     {
         using var folder = new TemporaryFolder();
@@ -47,7 +47,7 @@ public sealed partial class Views(BrowserFixture browser) : IClassFixture<Browse
         }
     }
 
-    [InstalledFact(Installed.Chromium)]
+    [InstalledFact(Installed.Chromium), Trait("Tier", "Full")]
     public async Task A_search_in_the_specification_leads_to_a_rule_and_to_the_run_that_breaks_without_it()
     {
         await using var tab = await browser.OpenAsync();
@@ -64,7 +64,7 @@ public sealed partial class Views(BrowserFixture browser) : IClassFixture<Browse
         await tab.Shows(".kick", "Broken in step");
     }
 
-    [InstalledTheory(Installed.InterFont), InlineData(false), InlineData(true)]
+    [InstalledTheory(Installed.InterFont), InlineData(false), InlineData(true), Trait("Tier", "Full")]
     public async Task The_start_page_looks_like_its_saved_screenshots(bool isPhone)
     {
         await using var tab = await browser.OpenAsync("#stories", isPhone);
@@ -85,7 +85,7 @@ public sealed partial class Views(BrowserFixture browser) : IClassFixture<Browse
                 + "If the new screenshots in artifacts/page look right, copy them to docs/learn/page.");
     }
 
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData("GET", "nowhere", "localhost", 404)]
     [InlineData("POST", "index.html", "localhost", 405)]
     [InlineData("GET", "index.html", "example.com", 403)]

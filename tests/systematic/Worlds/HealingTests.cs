@@ -33,7 +33,7 @@ public class HealingTests
         foreach (var goal in goals) Assert.True(result.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 
-    [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Rule", "ZAB-VOTE-2"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Rule", "ZAB-VOTE-2"), Trait("Tier", "Nightly")]
     public void A_new_ensemble_recovers_from_every_crash()
     {
         var result = SimulatedRuns.Run("heal-new",

@@ -17,7 +17,7 @@ public class WorldTests
         AssertNoBugAndAllGoals(SimulatedRuns.Run("zab", () => EnsembleWorlds.Zab(), seed, runs: 3_000));
 
     [Fact]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void Simulated_runs_of_five_servers_break_no_invariant() =>
         AssertNoBug(
             SimulatedRuns.Run("zab5", () => EnsembleWorlds.Zab(servers: 5), seed: 3, runs: 600, stepsPerRun: 400));
@@ -29,7 +29,7 @@ public class WorldTests
     public void Simulated_runs_of_three_replicas_break_no_invariant_and_reach_every_goal(ulong seed) =>
         AssertNoBugAndAllGoals(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 1_200));
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void Simulated_runs_of_two_replicas_break_no_invariant() =>
         AssertNoBug(SimulatedRuns.Run("partition2", () => PartitionWorlds.Partition2(), seed: 4, runs: 2_500));
 
