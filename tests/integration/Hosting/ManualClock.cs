@@ -15,6 +15,16 @@ internal sealed class ManualClock : IClock
 
     public long WallMs => NowMs;
 
+    /// <summary>The time until the last pending delay ends, or 0.</summary>
+    public long LongestDelayMs
+    {
+        get
+        {
+            lock (_gate)
+                return _delays.Where(one => !one.Done.Task.IsCompleted).Max(one => (long?)one.DueMs) - _nowMs ?? 0;
+        }
+    }
+
     /// <summary>Moves the clock forward, and completes the delays that are due.</summary>
     public void Advance(long ms)
     {

@@ -43,7 +43,7 @@ public sealed class BrokerVersions
     public async Task The_controller_waits_longer_for_a_request_that_has_timed_out()
     {
         var time = new Hosting.ManualClock();
-        var broker = new OtherRelease(5, 8) { BeforeResponse = () => time.Advance(45_000) };
+        var broker = new OtherRelease(5, 8) { Responds = () => IsAwaitedAfter(45_000, time) };
 
         var results = await SendThrice(broker, new(), time);
 
@@ -54,11 +54,21 @@ public sealed class BrokerVersions
     public async Task A_short_request_in_between_does_not_reset_the_timeout_of_a_long_one()
     {
         var time = new Hosting.ManualClock();
-        var broker = new OtherRelease(5, 8) { BeforeResponse = () => time.Advance(45_000) };
+        var broker = new OtherRelease(5, 8) { Responds = () => IsAwaitedAfter(45_000, time) };
 
         var results = await SendThrice(broker, new(), time, second: new LeaderAndIsr(new(1), 1, new(7), [], []));
 
         Assert.Equal([typeof(Unanswered), typeof(Answered), typeof(Answered)], results.Select(one => one.GetType()));
+    }
+
+    /// <summary>A request can arrive before its timeout runs, and a late response could still win against that.
+    /// </summary>
+    private static bool IsAwaitedAfter(long ms, Hosting.ManualClock time)
+    {
+        var timeoutMs = 0L;
+        Assert.True(SpinWait.SpinUntil(() => (timeoutMs = time.LongestDelayMs) >= 30_000, TimeSpan.FromMinutes(1)));
+        time.Advance(ms);
+        return timeoutMs > ms;
     }
 
     private static async Task<List<Input>> SendThrice(OtherRelease broker, WarningLog log, IClock? time = null,
@@ -77,8 +87,7 @@ public sealed class BrokerVersions
         while (results.Count < 3)
         {
             var request = (results.Count == 1 ? second : null) ?? new UpdateMetadata(new(1), 1, new(7), [], []);
-            lock (broker.Received)      // The timeout must run before the broker lets time pass.
-                using (loop.Enter()) links.Send(new(2), request);
+            using (loop.Enter()) links.Send(new(2), request);
             results.Add(await answers.Reader.ReadAsync());
         }
         using (loop.Enter()) links.RemoveAll();
@@ -89,7 +98,7 @@ public sealed class BrokerVersions
     {
         public List<short> Received { get; } = [];
 
-        public Action BeforeResponse { get; init; } = () => { };
+        public Func<bool> Responds { get; init; } = () => true;
 
         public ValueTask<Message?> Handle(Api api, Message request, Caller caller)
         {
@@ -104,8 +113,7 @@ public sealed class BrokerVersions
                 });
             if (request is LeaderAndIsrRequest) return new(new LeaderAndIsrResponse());
             lock (Received) Received.Add(caller.Version);
-            BeforeResponse();
-            return new(new UpdateMetadataResponse());
+            return new(Responds() ? new UpdateMetadataResponse() : null);
         }
     }
 }
