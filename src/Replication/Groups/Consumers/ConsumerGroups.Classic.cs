@@ -28,7 +28,8 @@ internal partial class ConsumerGroups
         if (i is { Member: "", Instance: null, MustKnowId: true })
             return new(g, [new Answer(i.Token, JoinAnswer.Refused(GroupError.MemberIdRequired, id))]);
 
-        g = Subscribe(Admit(g, id, i.Instance), id, new(i.Instance, Rack: null, i.ClientId, i.ClientHost,
+        var instance = i.Instance ?? g.Members.GetValueOrDefault(id)?.Instance;
+        g = Subscribe(Admit(g, id, i.Instance), id, new(instance, Rack: null, i.ClientId, i.ClientHost,
             ConsumerMember.Sorted(wanted.Topics), Regex: null, i.RebalanceTimeoutMs, Assignor: null,
             new(i.SessionTimeoutMs, i.Protocols)));
         g = Advance(WithRebalanceDeadline(g, id, null), id, g.AssignmentOf(id).Epoch, facts.Find(wanted.Owned), facts,

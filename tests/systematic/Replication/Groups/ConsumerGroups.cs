@@ -299,6 +299,17 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-MIGRATE-2")]
+    public void A_JoinGroup_without_group_instance_id_leaves_a_static_member_static()
+    {
+        Join("new");
+        Ask(JoinGroup("") with { Instance = "i" });
+        Assert.Equal(None, ClassicJoin("old").Error);
+
+        Ask(JoinGroup("") with { Instance = "i", NewMember = "restarted" });
+        Assert.Equal(["new", "restarted"], Consumers.Members.Keys);
+    }
+
+    [Fact, Trait("Rule", "GROUP-MIGRATE-2")]
     public void A_classic_member_that_is_too_large_to_store_is_refused()
     {
         Join("new");
@@ -387,9 +398,11 @@ public class ConsumerGroupTests
     private GroupError Commit(string member, int epoch, int partition) =>
         Ask(new CommitRequested(0, Name, epoch, member, null, OffsetOf(partition), 0)).Error;
 
-    private JoinAnswer ClassicJoin(string member, params int[] owned) => (JoinAnswer)Ask(new JoinRequested(
+    private JoinAnswer ClassicJoin(string member, params int[] owned) => (JoinAnswer)Ask(JoinGroup(member, owned));
+
+    private JoinRequested JoinGroup(string member, params int[] owned) => new(
         0, Name, member, "old", null, "", "", SessionMs, RebalanceMs, "consumer",
-        [new(_assignor, ConsumerProtocol.Write(new Subscription(["t"], Named(owned))))], false, 0));
+        [new(_assignor, ConsumerProtocol.Write(new Subscription(["t"], Named(owned))))], false, 0);
 
     private GroupError ClassicBeat(int generation) =>
         Ask(new HeartbeatReceived(0, Name, generation, "old", null, 0)).Error;
