@@ -139,7 +139,7 @@ internal static class KafkaDepartures
             && d.Ours is NoError or "REBALANCE_IN_PROGRESS" && d.Before.Count(one => one.MayHaveChanged
                 && (one.Shows(Beat, "MemberEpoch=-1}") || one.Api == "LeaveGroup")) > 1),
         new("GROUP-MIGRATE-1", "conversion", d => d.Field.Contains("Assignment", StringComparison.Ordinal) && IsMixed(d)
-            && d.Follows("SyncGroup") && d.Follows("JoinGroup", "REBALANCE_IN_PROGRESS"), ChangesState: true),
+            && FollowsInterruptedRebalance(d), ChangesState: true),
         new("GROUP-ASSIGN-4", "revoking twice", d => d.Field.Contains("Assignment", StringComparison.Ordinal)
             && Revocations(d) > 1, ChangesState: true),
         new("GROUP-CONSUMER-3", "small changes", d => d is { Field: "Groups.Members.RackId", Ours: "null" }),
@@ -154,17 +154,17 @@ internal static class KafkaDepartures
             && d.Before.Last(one => one.Kind != ExchangeKind.Arrival).Shows(Beat, "INVALID_REGULAR_EXPRESSION")),
         new("GROUP-CONSUMER-5", "former epochs", d => d is { Ours: "FENCED_MEMBER_EPOCH", Theirs: NoError }
             && d.Before.Count(one => one.Shows(Beat, $"{SentField(d, "MemberId")} MemberEpoch=0")) > 1),
-        new("GROUP-CONSUMER-7", "last member", d => d.Field == "Groups.AssignmentEpoch" && d.Gave("GroupState=Empty")),
-        new("GROUP-CONSUMER-10", "classic commits", d =>
-            d is { Api: "OffsetCommit", Ours: "ILLEGAL_GENERATION", Theirs: NoError } && IsMixed(d)),
+        // Epochs are numbered as they appear, so one that only Kafka shows shifts the numbers of all later ones.
+        new("GROUP-CONSUMER-7", "last member", d => d.Field == "Groups.AssignmentEpoch" && d.Gave("GroupState=Empty"),
+            ChangesState: true),
+        new("GROUP-CONSUMER-10", "classic commits", d => d is { Api: "OffsetCommit", Ours: "ILLEGAL_GENERATION" }
+            && d.Theirs is NoError or "OFFSET_METADATA_TOO_LARGE" && IsMixed(d)),
         new("GROUP-MIGRATE-2", "classic members", d => IsMixed(d) && (d.Api, d.Ours, d.Theirs)
             is ("SyncGroup", NoError, "REBALANCE_IN_PROGRESS" or "INCONSISTENT_GROUP_PROTOCOL")
             or ("Heartbeat", "REBALANCE_IN_PROGRESS", NoError)),
         new("GROUP-CONSUMER-3", "small changes", d => "012".Any(n => ((string[])["JoinGroup", Beat]).All(api =>
             d.Before.Append(d.Our).Any(one => one.MayHaveChanged && one.Shows(api, $"InstanceId=static{n}")))),
             ChangesState: true),
-        new("GROUP-CONSUMER-3", "small changes", d => IsMixed(d) && HasOmittedInstance(d)
-            && (d.Sent("InstanceId=") || d.Field.EndsWith("InstanceId", StringComparison.Ordinal)), ChangesState: true),
     ];
 
     private static Departure[] OfErrors() =>
@@ -222,10 +222,15 @@ internal static class KafkaDepartures
         where !d.Follows("JoinGroup", id, "GenerationId=")
         select id;
 
-    /// <summary>Whether a static member has joined again without its instance id.</summary>
-    private static bool HasOmittedInstance(Difference d) => d.Before.Any(one => one is { Api: "JoinGroup" }
-        && one.MayHaveChanged && FieldOf(one, "GroupInstanceId") is null && FieldOf(one, "MemberId") is { } member
-        && d.Follows("JoinGroup", "GroupInstanceId=", member));
+    /// <summary>Whether a member has joined or left a classic group that was waiting for its leader's SyncGroup.
+    /// </summary>
+    private static bool FollowsInterruptedRebalance(Difference d)
+    {
+        var steps = d.Before.Where(one => one.Shows("JoinGroup", " Leader=") || one.MayHaveChanged
+            && one is { Api: "JoinGroup" or "LeaveGroup" } or { Api: "SyncGroup", IsWaiting: false }).ToList();
+        return steps.Zip(steps.Skip(1)).Any(two =>
+            two.First.Shows("JoinGroup", " Leader=") && two.Second is { Api: not "SyncGroup", MayHaveChanged: true });
+    }
 
     /// <summary>Lists the partitions for which a fetch has got records.</summary>
     private static string Served(Exchange fetch) => string.Join(' ',
