@@ -127,8 +127,8 @@ internal sealed partial record ConsumerGroup(string Name) : GroupKind
 }
 
 /// <summary>When a member is removed, unless it acts. These times aren't stored.</summary>
-/// <param name="RebalanceMs">By when it must have given up partitions, or have joined again if it is a classic member.
-/// Null if it has no such duty.</param>
+/// <param name="RebalanceMs">By when it must have given up partitions, or have sent SyncGroup or JoinGroup if it is a
+/// classic member. Null if it has no such duty.</param>
 internal readonly partial record struct MemberDeadlines(long SessionMs, long? RebalanceMs) : IFingerprinted
 {
     public long FirstMs => Math.Min(SessionMs, RebalanceMs ?? long.MaxValue);

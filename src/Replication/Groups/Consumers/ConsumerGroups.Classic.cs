@@ -32,8 +32,8 @@ internal partial class ConsumerGroups
         g = Subscribe(Admit(g, id, i.Instance), id, new(instance, Rack: null, i.ClientId, i.ClientHost,
             ConsumerMember.Sorted(wanted.Topics), Regex: null, i.RebalanceTimeoutMs, Assignor: null,
             new(i.SessionTimeoutMs, i.Protocols)));
-        g = Advance(WithRebalanceDeadline(g, id, null), id, g.AssignmentOf(id).Epoch, facts.Find(wanted.Owned), facts,
-            i.NowMs);
+        g = Advance(g, id, g.AssignmentOf(id).Epoch, facts.Find(wanted.Owned), facts, i.NowMs);
+        g = WithRebalanceDeadline(g, id, i.NowMs + i.RebalanceTimeoutMs);
         return ExtendSession(
             Reply(g, new(i.Token, id, g.AssignmentOf(id).Epoch) { Protocol = i.Protocols[0].Name }), id, facts,
                 i.NowMs);
@@ -63,24 +63,30 @@ internal partial class ConsumerGroups
         if (FenceClassic(g, i.Member, i.Instance, i.Generation) is { } error) return Refuse(g, i, error);
         if (i.ProtocolType is not (null or ProtocolType)) return Refuse(g, i, GroupError.InconsistentProtocol);
 
+        if (!MustJoin(g, i.Member)) g = WithRebalanceDeadline(g, i.Member, null);
         var reply = new MemberReply(i.Token, i.Member, i.Generation) { Synced = ClassicAssignment(g, i.Member, facts) };
         return ExtendSession(Reply(g, reply), i.Member, facts, i.NowMs);
     }
 
-    /// <summary>Asks a member to join again whenever that would take it a step further.</summary>
     [Rule("GROUP-MIGRATE-3")]
     protected virtual Step OnClassicHeartbeat(ConsumerGroup g, HeartbeatReceived i, ClusterFacts facts)
     {
         if (FenceClassic(g, i.Member, i.Instance, i.Generation) is { } error) return Refuse(g, i, error);
 
-        var current = g.AssignmentOf(i.Member);
-        var missing = current.AwaitsRelease ? g.TargetOf(i.Member).Except(current.Assigned.Keys) : null;
-        var mustJoin = current.Epoch < g.Epoch || !current.Revoking.IsEmpty
-            || (missing is not null && Released(g, i.Member, missing).Count == missing.Count);
+        var mustJoin = MustJoin(g, i.Member);
         if (mustJoin && g.Deadlines[i.Member].RebalanceMs is null)
             g = WithRebalanceDeadline(g, i.Member, i.NowMs + g.Members[i.Member].RebalanceTimeoutMs);
         return ExtendSession(g, i.Member, facts, i.NowMs)
             .Then(new Answer(i.Token, new(mustJoin ? GroupError.RebalanceInProgress : GroupError.None)));
+    }
+
+    /// <summary>Whether joining again would take a member a step further.</summary>
+    private bool MustJoin(ConsumerGroup g, string id)
+    {
+        var current = g.AssignmentOf(id);
+        var missing = current.AwaitsRelease ? g.TargetOf(id).Except(current.Assigned.Keys) : null;
+        return current.Epoch < g.Epoch || !current.Revoking.IsEmpty
+            || (missing is not null && Released(g, id, missing).Count == missing.Count);
     }
 
     /// <summary>An operator's LeaveGroup removes members of either protocol.</summary>

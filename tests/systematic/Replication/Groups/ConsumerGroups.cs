@@ -309,6 +309,18 @@ public class ConsumerGroupTests
         Assert.Equal(["new", "restarted"], Consumers.Members.Keys);
     }
 
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "GROUP-MIGRATE-3")]
+    public void A_classic_member_stays_only_if_it_sends_SyncGroup_within_its_rebalance_timeout(bool syncs)
+    {
+        Join("new");
+        var epoch = ((JoinAnswer)Ask(JoinGroup("") with { RebalanceTimeoutMs = 10 })).Generation;
+        if (syncs) Ask(new SyncRequested(0, Name, epoch, "old", null, Group.ByName<Opaque>(), 0));
+        Assert.Equal(None, ClassicBeat(epoch));
+
+        _group.Take(new SessionDue(Name, "old", _group.Now += 10));
+        Assert.Equal(syncs ? None : UnknownMemberId, ClassicBeat(epoch));
+    }
+
     [Fact, Trait("Rule", "GROUP-MIGRATE-2")]
     public void A_classic_member_that_is_too_large_to_store_is_refused()
     {
