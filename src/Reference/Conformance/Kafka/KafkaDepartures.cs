@@ -178,7 +178,7 @@ internal static class KafkaDepartures
             ("Produce", "INVALID_RECORD", "INVALID_TIMESTAMP") => d.Sent("null:") && d.Gave("} {BatchIndex="),
             (Beat, "FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID") => true,
             (Beat, "INVALID_REGULAR_EXPRESSION", "UNKNOWN_MEMBER_ID" or "FENCED_MEMBER_EPOCH" or "FENCED_INSTANCE_ID"
-                or "GROUP_ID_NOT_FOUND") => d.Follows(Beat, "Regex=("),
+                or "UNRELEASED_INSTANCE_ID" or "GROUP_ID_NOT_FOUND") => d.Sent("Regex=("),
             ("SyncGroup", "REBALANCE_IN_PROGRESS", "INCONSISTENT_GROUP_PROTOCOL") => IsMixed(d) && d.Sent("Name=odd"),
             ("TxnOffsetCommit", var ours, "UNKNOWN_TOPIC_OR_PARTITION") => IsUnverified(ours) && d.Sent("Index=9999"),
             ("TxnOffsetCommit", not NoError and var ours, var theirs) => !IsUnverified(ours) && IsUnverified(theirs),
@@ -222,14 +222,16 @@ internal static class KafkaDepartures
         where !d.Follows("JoinGroup", id, "GenerationId=")
         select id;
 
-    /// <summary>Whether a member has joined or left a classic group that was waiting for its leader's SyncGroup.
-    /// </summary>
+    /// <summary>Whether a member has joined or left a classic group that had given out partitions, and was waiting for
+    /// its leader's next SyncGroup.</summary>
     private static bool FollowsInterruptedRebalance(Difference d)
     {
-        var steps = d.Before.Where(one => one.Shows("JoinGroup", " Leader=") || one.MayHaveChanged
-            && one is { Api: "JoinGroup" or "LeaveGroup" } or { Api: "SyncGroup", IsWaiting: false }).ToList();
-        return steps.Zip(steps.Skip(1)).Any(two =>
-            two.First.Shows("JoinGroup", " Leader=") && two.Second is { Api: not "SyncGroup", MayHaveChanged: true });
+        var steps = d.Before.SkipWhile(one => !Exchange.Text(one.Answer).Contains("gets(…", StringComparison.Ordinal))
+            .Where(one => one.Shows("JoinGroup", " Leader=") || one.MayHaveChanged
+                && one is { Api: "JoinGroup" or "LeaveGroup" or Beat } or { Api: "SyncGroup", IsWaiting: false })
+            .ToList();
+        return steps.Zip(steps.Skip(1)).Any(two => two.First.Shows("JoinGroup", " Leader=")
+            && two.Second is { Api: "JoinGroup" or "LeaveGroup", MayHaveChanged: true });
     }
 
     /// <summary>Lists the partitions for which a fetch has got records.</summary>
