@@ -88,6 +88,15 @@ public sealed class KafkaConformance : IDisposable
             (await admin.MetadataAsync(null)).Topics.Where(t => !t.IsInternal).Select(t => t.Name));
     }
 
+    [Fact, Trait("Tier", "Nightly")]
+    public async Task A_cluster_with_min_insync_replicas_2_shows_no_difference()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            new() { BrokerSettings = new Dictionary<string, string> { ["min.insync.replicas"] = "2" } });
+        var report = await ConformAsync(ExitCodes.Success, cluster.BootstrapServers, $"--conversations 90 {Patience}");
+        Assert.Equal((90, false), ((int)report["conversations"]!, (bool)report["leftovers"]!));
+    }
+
     [Fact, Trait("Tier", "Full")]
     public async Task Conform_reports_a_server_that_never_answers_ApiVersions()
     {

@@ -7,7 +7,10 @@ namespace Reference.Conformance.Kafka;
 
 internal sealed class KafkaProtocol : Protocol
 {
+    internal const string MinInsyncReplicas = "min.insync.replicas";
+
     private const sbyte BrokerResource = 4;
+    private const int MostBrokers = 3;
 
     /// <summary>The requests that conversations make, with the rules for their answers.</summary>
     internal static readonly Dictionary<ApiKey, string> Rules = new()
@@ -62,7 +65,7 @@ internal sealed class KafkaProtocol : Protocol
 
     private static readonly string[] CopiedSettings =
     [
-        "num.partitions", "min.insync.replicas", "message.max.bytes", "compression.type", "log.cleanup.policy",
+        "num.partitions", MinInsyncReplicas, "message.max.bytes", "compression.type", "log.cleanup.policy",
         "log.message.timestamp.type", "log.message.timestamp.before.max.ms", "log.message.timestamp.after.max.ms",
         "offset.metadata.max.bytes", "group.min.session.timeout.ms", "group.max.session.timeout.ms", "group.max.size",
         "group.consumer.max.size", "group.consumer.migration.policy", "transaction.max.timeout.ms",
@@ -118,10 +121,13 @@ internal sealed class KafkaProtocol : Protocol
         {
             ["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "100",
         };
+        // With fewer brokers than that, ours couldn't write to its internal topics.
+        var brokers = Math.Clamp(MinInsyncReplicasOf(survey), 1, MostBrokers);
+        settings[MinInsyncReplicas] = $"{brokers}";
         try
         {
             var cluster = await TestCluster.StartAsync(
-                new() { Brokers = 1, BrokerSettings = settings, Timeout = TimeSpan.FromMinutes(5) });
+                new() { Brokers = brokers, BrokerSettings = settings, Timeout = TimeSpan.FromMinutes(5) });
             return (cluster, cluster.BootstrapServers);
         }
         catch (ArgumentException e) when (survey.Settings.Count > 0)
@@ -144,6 +150,9 @@ internal sealed class KafkaProtocol : Protocol
         { Field: "Topics.Partitions.AbortedTransactions" } => "REPL-TXN-7",
         _ => Enum.TryParse<ApiKey>(difference.Api, out var key) ? Rules.GetValueOrDefault(key, "") : "",
     }).Split(' ');
+
+    internal static int MinInsyncReplicasOf(Survey survey) =>
+        int.TryParse(survey.Settings.GetValueOrDefault(MinInsyncReplicas), provider: null, out var count) ? count : 1;
 
     private static Dictionary<string, string> CommonVersions(ApiVersionsResponse theirs)
     {
