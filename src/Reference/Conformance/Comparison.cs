@@ -85,6 +85,16 @@ internal sealed class Comparison(ServerPair pair, int parallel)
             Interlocked.Increment(ref _unrepeated);
         }, stop);
 
+    /// <summary>Drops the departures that were timing.</summary>
+    public Task ConfirmDeparturesAsync(CancellationToken stop) =>
+        EachAsync(Shrinks ? Departures : [], () => { }, async found =>
+        {
+            var again = await TryAsync(found.Script, Slowest, stop);
+            if (IsDown || again.Explained.Any(one => RowOf(one) == RowOf(found))) return;
+            _departures.TryRemove(RowOf(found), out _);
+            Interlocked.Increment(ref _unrepeated);
+        }, stop);
+
     private static string RowOf(Case one) => $"{one.Departure!.Rule} {one.Departure.Topic}";
 
     private static Case Shorter(Case one, Case other) =>

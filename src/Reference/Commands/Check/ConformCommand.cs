@@ -174,6 +174,7 @@ internal sealed class ConformCommand
         if (seconds is null) shrinking.CancelAfter(ShrinkingSeconds * 1000);
         await WithProgressAsync("shrinking", comparison.Differences.Count,
             advance => comparison.ConfirmAsync(advance, shrinking.Token, confirming.Token));
+        await comparison.ConfirmDeparturesAsync(shrinking.Token);
     }
 
     private IEnumerable<Script> Scripts(ParseResult parsed, Protocol protocol, int seed, Recording? recording)
