@@ -129,7 +129,7 @@ public sealed partial class TraceCodec
     {
         w.Write(true);      // every object begins with whether it is there
         w.Write(v);
-        Write(ref w, v.Members);
+        WriteMemberConfig(ref w, v.Members);
     }
 
     private void Read(ref MessagePackReader r, out Zab.Payload v)
@@ -137,7 +137,7 @@ public sealed partial class TraceCodec
         r.ReadBoolean();
         v = r.ReadPayload();
         if (Format < 8) return;
-        Read(ref r, out Zab.MemberConfig members);
+        ReadMemberConfig(ref r, out var members);
         v = new(v.Bytes) { Members = members };
     }
 
