@@ -1,4 +1,5 @@
 using Reference.Integration.Clients.Groups;
+using Reference.Integration.Ensemble;
 using Reference.Integration.Operating.Containers;
 using Reference.Integration.Platforms;
 using Reference.Integration.Release;
@@ -13,5 +14,6 @@ return args switch
     [DotnetModule.Command] => await DotnetModule.RunAsync(),
     [OwnRunner.Command, .. var classes] => OwnRunner.Run(typeof(OwnRunner).Assembly, classes),
     [Recording.Command, var commit] => await Recording.MakeAsync(commit),
+    [WrittenByApache.Command] => await WrittenByApache.RecordAsync(),
     _ => throw new ArgumentException($"{Recording.Command} COMMIT; the tests themselves are run by dotnet test"),
 };

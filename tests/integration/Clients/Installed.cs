@@ -38,6 +38,7 @@ internal static class Installed
     public const string ApacheZooKeeper = "zookeeper";
     public const string Gcc = "/usr/bin/gcc";
     public const string Cmake = "/usr/bin/cmake";
+    public const string OpenSsl = "/usr/bin/openssl";
     public const string StaticOpenSsl = "/usr/include/openssl/ssl.h";
     public const string Prometheus = "/usr/bin/prometheus";
     public const string Chromium = "chromium";
@@ -57,7 +58,7 @@ internal static class Installed
     /// missing.</summary>
     public static string? SkipReason(string client) => client switch
     {
-        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine =>
+        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine or OpenSsl =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
         Podman => File.Exists(client) && Environment.IsPrivilegedProcess
             ? SkipReason(Cmake) ?? SkipReason(StaticOpenSsl) ?? SkipReason(Compose) ?? SkipReason(Kcat)

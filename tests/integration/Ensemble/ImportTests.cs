@@ -1,66 +1,16 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using Reference.Commands;
 using Reference.Ensemble.Import;
 using Reference.Hosting;
+using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
 using Reference.Integration.ZooKeeper.OtherClients;
 using Reference.Integration.ZooKeeper.Servers;
 
 namespace Reference.Integration.Ensemble;
 
-/// <summary>Lets Apache ZooKeeper write a data folder, with snapshots in each of its formats, and kills it.</summary>
-public sealed class WrittenByApache : IAsyncLifetime
-{
-    /// <summary>No session expires during the test.</summary>
-    private const int HourMs = 3_600_000;
-
-    private ApacheZooKeeper? _server;
-
-    public string DataDir => _server!.DataDir;
-
-    /// <summary>The id and password of a session that is still open, and owns <c>/last/ephemeral</c>.</summary>
-    public string[] Session { get; private set; } = [];
-
-    /// <summary>Every znode as kazoo has read it from ZooKeeper, one line each.</summary>
-    public string[] Znodes { get; private set; } = [];
-
-    public static string? SkipReason =>
-        ApacheZooKeeper.SkipReason ?? (File.Exists(Tools.Kazoo) ? null : "kazoo isn't installed");
-
-    public async Task InitializeAsync()
-    {
-        if (SkipReason is not null) return;
-        _server = await ApacheZooKeeper.StartAsync(
-            With(""), $"minSessionTimeout={HourMs}", $"maxSessionTimeout={HourMs}");
-        await Tools.KazooAsync("fill", _server.Connect, "/plain");
-        foreach (var (root, method) in (ValueTuple<string, string>[])[("/snappy", "snappy"), ("/last", "gz")])
-        {
-            var isMissing = method == "snappy" && !File.Exists(ApacheZooKeeper.SnappyJar);
-            _server.SystemProperties = With(isMissing ? "" : method);
-            await _server.RestartAsync();
-            Session = (await Tools.KazooAsync("fill", _server.Connect, root))[0].Split(' ');
-        }
-        Znodes = await Tools.KazooAsync("dump", _server.Connect);
-        await _server.KillAsync();
-
-        static string[] With(string method) =>
-        [
-            $"zookeeper.snapshot.compression.method={method}", "zookeeper.snapCount=300", "zookeeper.preAllocSize=256",
-        ];
-    }
-
-    public async Task DisposeAsync()
-    {
-        if (_server is not null) await _server.DisposeAsync();
-    }
-}
-
-internal sealed class ImportFactAttribute : FactAttribute
-{
-    public ImportFactAttribute() => Skip = WrittenByApache.SkipReason;
-}
-
-public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenByApache>, IDisposable
+public sealed class ImportTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly List<string> _warnings = [];
@@ -72,15 +22,16 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         {
             if (field is not null) return field;
             field = Directory.CreateDirectory(_folder.At("source")).FullName;
-            foreach (var file in Directory.EnumerateFiles(Path.Combine(apache.DataDir, "version-2")))
-                File.Copy(file, Path.Combine(field, Path.GetFileName(file)));
+            ZipFile.ExtractToDirectory(WrittenByApache.Recording, field);
             return field;
         }
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-2")]
+    [InstalledFact(Installed.ApacheZooKeeper, Installed.Kazoo), Trait("Rule", "COORD-IMPORT-2"), Trait("Tier", "Full")]
     public async Task A_new_ensemble_has_the_same_znodes_Stats_ACLs_and_sessions()
     {
+        await using var apache = new WrittenByApache();
+        await apache.WriteAsync();
         Assert.Equal(0, await ImportAsync(apache.DataDir, _folder.At("1"), _folder.At("2")));
         string[] lines =
         [
@@ -104,13 +55,12 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
             new(ConfiguredServer.WithId(_folder.At($"{id}"), id), [.. lines, .. more]);
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-1")]
+    [Fact, Trait("Rule", "COORD-IMPORT-1")]
     public void Each_snapshot_gives_the_same_state_with_the_logs_after_it()
     {
         var (hash, snapshots) = (Read(), Files("snapshot."));
-        Assert.Superset(new HashSet<string> { ".0", ".gz" },
+        Assert.Superset(new HashSet<string> { ".0", ".gz", ".snappy" },
             snapshots.Select(file => Path.GetExtension(file)).ToHashSet());
-        Assert.Equal(File.Exists(ApacheZooKeeper.SnappyJar), snapshots.Any(file => file.EndsWith(".snappy")));
 
         foreach (var newest in snapshots.Reverse())
         {
@@ -120,7 +70,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         Assert.Empty(_warnings);
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-2")]
+    [Fact, Trait("Rule", "COORD-IMPORT-2")]
     public void The_import_ignores_the_config_znode_that_each_ZooKeeper_server_rewrites_at_startup()
     {
         var started = ApacheTree.New();
@@ -131,7 +81,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
             Conversion.Of(ApacheTree.New(), 1, _warnings.Add).Hash, Conversion.Of(started, 1, _warnings.Add).Hash);
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-1")]
+    [Fact, Trait("Rule", "COORD-IMPORT-1")]
     public void What_a_crash_leaves_is_skipped_with_a_warning()
     {
         var hash = Read();
@@ -147,7 +97,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         Assert.Equal(2, _warnings.Count);
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-1")]
+    [Fact, Trait("Rule", "COORD-IMPORT-1")]
     public void No_changed_byte_of_a_log_gives_other_data()
     {
         var (hash, log) = (Read(), Files("log.")[^1]);
@@ -163,7 +113,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         }
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-1")]
+    [Fact, Trait("Rule", "COORD-IMPORT-1")]
     public void Missing_and_cut_files_are_named()
     {
         var logs = Files("log.");
@@ -181,7 +131,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         Assert.Contains("--from-log", Assert.Throws<UserError>(() => Read()).Message);
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-1")]
+    [Fact, Trait("Rule", "COORD-IMPORT-1")]
     public void A_tree_that_differs_from_its_digest_is_refused()
     {
         // With this name, the first snapshot passes for the last one, so most transactions are never replayed.
@@ -192,7 +142,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         Assert.Contains("--ignore-digest", Assert.Throws<UserError>(() => Read()).Message);
     }
 
-    [ImportFact, Trait("Rule", "COORD-IMPORT-3")]
+    [Fact, Trait("Rule", "COORD-IMPORT-3")]
     public async Task A_refused_import_leaves_every_target_as_it_was()
     {
         var (fresh, used) = (_folder.At("fresh"), _folder.At("used"));

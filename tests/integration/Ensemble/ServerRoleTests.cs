@@ -15,13 +15,17 @@ public sealed class ServerRoleTests : IAsyncLifetime
         $"server.{id}=127.0.0.1:{Ports.Free()}:{3880 + id}:{(id == 1 ? "observer" : "participant")}"
         + $";127.0.0.1:{Ports.Free()}")];
 
-    [Needs(Tools.Kazoo, "kazoo"), InlineData(1), Trait("Rule", "ZAB-OBS-1")]
+    [Theory, InlineData(1), Trait("Rule", "ZAB-OBS-1")]
     public async Task An_observer_serves_clients_and_makes_no_quorum(int observer)
     {
         await StartAsync([1, 2, 3]);
         Assert.Contains("Mode: observer", await AskAsync(observer, "srvr"));
         Assert.Null(_servers[observer].Server.Monitored.WhyNotReady);
-        Assert.Equal("True ['long-0000000000']", (await Tools.KazooAsync("ttl", _servers[observer].Address, "/t"))[^1]);
+        await using (var client = await _servers[observer].ConnectAsync())
+        {
+            await client.CreateAsync("/t", Blob.None);
+            Assert.Contains("t", await client.GetChildrenAsync("/"));
+        }
 
         await StopAsync(observer);
         await StartAsync([observer]);
@@ -33,7 +37,7 @@ public sealed class ServerRoleTests : IAsyncLifetime
         await ConfiguredServer.UntilAsync(() => _servers.Values.All(server => !server.Server.Status.IsServing));
     }
 
-    [Needs(Tools.ZkCli, "zkCli.sh"), InlineData(1), Trait("Rule", "COORD-CONFIG-1")]
+    [Needs(Tools.ZkCli, "zkCli.sh"), InlineData(1), Trait("Rule", "COORD-CONFIG-1"), Trait("Tier", "Full")]
     public async Task ZkCli_reads_the_members_and_writes_through_an_observer(int observer)
     {
         await StartAsync([1, 2, 3]);

@@ -11,12 +11,12 @@ namespace Reference.Integration.Kafka;
 /// <summary>Tests this repository's producer with a single broker.</summary>
 public sealed class OwnProducer : IAsyncLifetime
 {
-    private ApacheZooKeeper? _zooKeeper;
+    private OwnEnsemble? _zooKeeper;
     private TestBroker? _broker;
 
     public async Task InitializeAsync()
     {
-        _zooKeeper = await ApacheZooKeeper.StartAsync();
+        _zooKeeper = await OwnEnsemble.StartAsync(members: 1);
         _broker = await TestBroker.StartAsync(1, _zooKeeper.Connect);
     }
 

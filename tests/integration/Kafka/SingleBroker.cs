@@ -3,6 +3,7 @@ using CliWrap;
 using CliWrap.Buffered;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Integration.Clients;
 using Reference.Integration.ZooKeeper.Servers;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
@@ -10,16 +11,16 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests a cluster that consists of one broker and one server of Apache ZooKeeper.</summary>
+/// <summary>Tests a cluster that consists of one broker and one ensemble server.</summary>
 public sealed class SingleBroker : IAsyncLifetime
 {
-    private ApacheZooKeeper? _zooKeeper;
+    private OwnEnsemble? _zooKeeper;
     private TestBroker? _broker;
     private ClusterClient? _client;
 
     public async Task InitializeAsync()
     {
-        _zooKeeper = await ApacheZooKeeper.StartAsync();
+        _zooKeeper = await OwnEnsemble.StartAsync(members: 1);
         _broker = await TestBroker.StartAsync(1, _zooKeeper.Connect);
         _client = TestBroker.Client(_broker.Port);
     }
@@ -72,13 +73,16 @@ public sealed class SingleBroker : IAsyncLifetime
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await admin.MetadataAsync(["made"])).Topics[0].Error);
     }
 
-    [Fact, Trait("Rule", "CTRL-TOPIC-7"), Trait("Tier", "Full")]
+    [InstalledFact(Installed.ApacheZooKeeper), Trait("Rule", "CTRL-TOPIC-7"), Trait("Tier", "Full")]
     public async Task A_topic_with_2000_partitions_is_created_and_deleted()
     {
         // The names of the topic's znodes take 1.2 MB. ZooKeeper disconnects a client that sends more than 1 MiB at
         // once.
+        await using var apache = await ApacheZooKeeper.StartAsync();
+        await using var broker = await TestBroker.StartAsync(1, apache.Connect);
+        using var client = TestBroker.Client(broker.Port);
         var topic = new CreatableTopic { Name = new('n', 245), PartitionCount = 2000, ReplicationFactor = 1 };
-        var admin = new AdminClient(_client!, timeoutMs: 120_000);
+        var admin = new AdminClient(client, timeoutMs: 120_000);
         var created = (await admin.CreateTopicsAsync(topic))[0];
         Assert.Equal((ErrorCode.None, null), (created.Error, created.ErrorMessage));
         Assert.Equal(2000, (await admin.MetadataAsync([topic.Name])).Topics[0].Partitions.Length);
@@ -107,7 +111,7 @@ public sealed class SingleBroker : IAsyncLifetime
         Assert.Equal(ErrorCode.InvalidPartitions, extended[0].Error);
     }
 
-    [Fact]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_can_list_topics_produce_and_consume()
     {
         var at = $"127.0.0.1:{_broker!.Port}";

@@ -23,7 +23,7 @@ public sealed class Deployment
         Assert.Contains("replicas must be integer", broken.StandardError);
     }
 
-    [InstalledFact(Installed.Compose)]
+    [InstalledFact(Installed.Compose), Trait("Tier", "Full")]
     public async Task The_compose_file_matches_its_schema() => Operator.AssertSuccess(await Installed.Run(
         Installed.Compose, "", "-f", Installed.InRepository("deploy/compose/compose.yaml"), "config"));
 
@@ -67,7 +67,7 @@ public sealed class Deployment
         Assert.Equal("0.0.0.0:8080", $"{BrokerSettings.From(SettingsIn("compose/server.properties")).AdminAddress}");
     }
 
-    [Fact]
+    [InstalledFact(Installed.OpenSsl), Trait("Tier", "Full")]
     public async Task The_secrets_for_Kubernetes_fit_the_settings_and_the_names_of_the_pods()
     {
         using var folder = new TemporaryFolder();

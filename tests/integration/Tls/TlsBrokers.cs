@@ -204,7 +204,7 @@ public sealed class TlsBrokers : ConfiguredCluster
         string lines, string cause) => Assert.Contains(cause,
         Assert.Throws<UserError>(() => BrokerSettings.From(TestSettings.Parse("f", [.. FileOf(1), lines]))).Message);
 
-    [InstalledFact(Installed.Kcat)]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_produces_and_consumes_with_a_client_certificate()
     {
         await Create(await Start(1, Lines), "t", [1]);

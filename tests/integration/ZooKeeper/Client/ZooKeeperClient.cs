@@ -9,7 +9,7 @@ namespace Reference.Integration.ZooKeeper.Client;
 [Collection(Targets.Collection)]
 public sealed class ZooKeeperClientTests(Targets targets)
 {
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_client_can_create_read_change_and_delete_a_znode(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -30,7 +30,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Null(await client.ExistsAsync("/a"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Missing_data_differs_from_empty_data(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -41,7 +41,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Equal((false, 0), (empty.IsNone, empty.Length));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task An_error_names_its_code_and_the_path_that_the_caller_used(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -69,7 +69,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await FailsAsync(ZooKeeperError.NoWatcher, "/a", client.RemoveWatchesAsync("/a"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_list_of_children_includes_the_Stat_of_their_parent(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -84,7 +84,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.True(listed.Stat.Pzxid > listed.Stat.Czxid);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Sequential_names_count_up_and_never_repeat(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -99,7 +99,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Equal("/q/0000000004", await client.CreateAsync("/q/", Bytes(""), CreateMode.PersistentSequential));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_container_looks_like_any_other_znode(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -108,7 +108,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Equal("/d", (await session.Client.CreateWithStatAsync("/d", Bytes("x"), CreateMode.Container)).Path);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_successful_multi_applies_all_its_operations_in_one_transaction(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -131,7 +131,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Empty(await client.MultiAsync());
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_failed_multi_changes_nothing_and_names_the_refused_operation(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -145,7 +145,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.NotNull(await client.ExistsAsync("/a"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Pipelined_requests_take_effect_in_order(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -158,7 +158,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Equal(Enumerable.Range(1, 500), stats.Select(s => s.Version));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_one_shot_watch_reports_only_the_next_change(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -186,7 +186,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.True(session.HasNoEvents);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_watch_event_arrives_before_any_response_that_shows_the_change(string target)
     {
         await using var writer = await NewRootAsync(target);
@@ -204,7 +204,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         }
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Persistent_watches_stay_until_they_are_removed(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -223,7 +223,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.True(session.HasNoEvents);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_recursive_watch_reports_changes_at_any_depth(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -243,7 +243,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.True(session.HasNoEvents);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Ephemeral_znodes_exist_as_long_as_their_session(string target)
     {
         await using var other = await NewRootAsync(target);
@@ -256,7 +256,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Equal(ClientState.Closed, owner.Client.State);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Ephemeral_znodes_and_watches_survive_a_broken_connection(string target)
     {
         await using var other = await NewRootAsync(target);
@@ -304,7 +304,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await session.ExpectAsync(WatchedEventType.DataChanged, "/parent/child");
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Requests_in_flight_may_or_may_not_take_effect_when_the_connection_breaks(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -333,7 +333,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.InRange((await client.ExistsAsync("/n"))!.Value.Version, done, 2000);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Tier", "Full")]
+    [TargetTheory, Apache, Own, Trait("Tier", "Full")]
     public async Task A_silent_session_expires_and_its_ephemeral_znodes_are_deleted(string target)
     {
         await using var other = await NewRootAsync(target);
@@ -350,7 +350,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await FailsAsync(ZooKeeperError.SessionExpired, "/e", session.Client.GetDataAsync("/e"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Tier", "Full")]
+    [TargetTheory, Apache, Own, Trait("Tier", "Full")]
     public async Task Pings_keep_an_idle_session_alive(string target)
     {
         await using var other = await NewRootAsync(target);
@@ -362,7 +362,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.NotNull(await other.Client.ExistsAsync("/e"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_client_with_the_password_can_continue_the_session_of_another_client(string target)
     {
         await using var root = await NewRootAsync(target);
@@ -383,7 +383,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.Equal(id, (await second.Client.ExistsAsync("/e"))!.Value.EphemeralOwner);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_client_loses_its_connection_when_another_client_takes_over_its_session(string target)
     {
         await using var root = await NewRootAsync(target);
@@ -398,7 +398,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         second.Client.Abandon();
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Only_clients_with_the_right_password_can_use_a_protected_znode(string target)
     {
         await using var root = await NewRootAsync(target);
@@ -428,7 +428,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await FailsAsync(ZooKeeperError.NoAuth, "/mine", owner.Client.SetDataAsync("/mine", Bytes("z")));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_client_stops_if_the_server_does_not_know_its_authentication_scheme(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -438,7 +438,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await FailsAsync(ZooKeeperError.AuthFailed, "/a", session.Client.GetDataAsync("/a"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Credentials_that_a_disconnected_client_adds_count_when_a_server_has_accepted_them(string target)
     {
         await using var session = await NewRootAsync(target);
@@ -458,7 +458,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await FailsAsync(ZooKeeperError.AuthFailed, null, bad);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_client_neither_sees_nor_creates_the_path_of_its_chroot(string target)
     {
         var servers = await targets.GetAsync(target);
@@ -475,7 +475,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         Assert.NotNull(await outside.Client.ExistsAsync(root + "/a"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Sessions_and_data_survive_a_restart_of_all_servers(string target)
     {
         var servers = await targets.GetAsync(target);

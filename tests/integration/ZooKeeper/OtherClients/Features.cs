@@ -40,6 +40,7 @@ internal static class Tools
 public sealed class FeatureTests(Targets targets)
 {
     [Needs(Tools.Kazoo, "kazoo"), Apache, Own, Trait("Rule", "COORD-TTL-1"), Trait("Rule", "COORD-TTL-2")]
+    [Trait("Tier", "Full")]
     public async Task A_znode_with_a_time_to_live_expires(string target) => Assert.Equal(
         [
             "/long-0000000000 0 ok", "['BadArgumentsError', 'BadArgumentsError', 'BadArgumentsError']",

@@ -11,7 +11,7 @@ public sealed class ClientPortTests(Targets targets)
 {
     private const int MaxFrameBytes = 0xfffff;
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task A_new_session_gets_a_timeout_within_the_configured_limits(string target)
     {
         foreach (var (asked, granted) in ((int, int)[])[(1, 400), (1000, 1000), (1_000_000, 4000)])
@@ -25,7 +25,7 @@ public sealed class ClientPortTests(Targets targets)
         }
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Pipelined_requests_get_their_responses_in_order(string target)
     {
         using var raw = await OpenAsync(target);
@@ -102,7 +102,7 @@ public sealed class ClientPortTests(Targets targets)
         Assert.Equal(0, (await raw.ReceiveHeaderAsync()).Error);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Rule", "COORD-WIRE-2")]
+    [TargetTheory, Apache, Own, Trait("Rule", "COORD-WIRE-2")]
     public async Task A_multi_may_have_a_negative_xid_and_a_ping_any(string target)
     {
         using var raw = await OpenAsync(target);
@@ -119,7 +119,7 @@ public sealed class ClientPortTests(Targets targets)
         Assert.Equal(SpecialXid.Ping, (await raw.ReceiveHeaderAsync()).Xid);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Rule", "COORD-PREP-3")]
+    [TargetTheory, Apache, Own, Trait("Rule", "COORD-PREP-3")]
     public async Task A_createTTL_with_unknown_flags_fails_as_one_operation_of_its_multi(string target)
     {
         using var raw = await OpenAsync(target);
@@ -191,7 +191,7 @@ public sealed class ClientPortTests(Targets targets)
         for (var xid = 2; xid < 500; xid++) Assert.Equal(xid, (await raw.ReceiveHeaderAsync()).Xid);
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [TargetTheory, Apache, Own]
     public async Task Four_letter_words_get_responses_in_the_format_of_ZooKeeper(string target)
     {
         using var open = await OpenAsync(target);

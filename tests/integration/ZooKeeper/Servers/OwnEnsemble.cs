@@ -7,18 +7,16 @@ using Reference.Hosting;
 
 namespace Reference.Integration.ZooKeeper.Servers;
 
-/// <summary>Runs three of this repository's ensemble servers in the process of the tests.</summary>
+/// <summary>Runs this repository's ensemble servers in the process of the tests.</summary>
 internal sealed class OwnEnsemble : IServers
 {
-    private const int Members = 3;
-
     private readonly string _folder = Directory.CreateTempSubdirectory("own-ensemble-").FullName;
     private readonly ImmutableArray<EnsembleSettings> _settings;
     private readonly List<(EnsembleServer Server, FileDisk Disk, Task Running)> _running = [];
 
-    private OwnEnsemble()
+    private OwnEnsemble(int members)
     {
-        var servers = Enumerable.Range(1, Members)
+        var servers = Enumerable.Range(1, members)
             .ToImmutableSortedDictionary(id => id, _ => ("127.0.0.1", Ports.Free()));
         _settings = [.. servers.Keys.Select(id => new EnsembleSettings
         {
@@ -40,9 +38,9 @@ internal sealed class OwnEnsemble : IServers
 
     public string Connect => string.Join(',', _settings.Select(s => s.ClientAddress));
 
-    public static async Task<OwnEnsemble> StartAsync()
+    public static async Task<OwnEnsemble> StartAsync(int members = 3)
     {
-        var ensemble = new OwnEnsemble();
+        var ensemble = new OwnEnsemble(members);
         await ensemble.OpenAsync();
         return ensemble;
     }
