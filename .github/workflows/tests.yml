@@ -1,4 +1,4 @@
-# Runs the quick tier on each system. The full tier needs Debian's packages: see .ci/run.
+# Runs the README's two commands on each system. The full tier needs Debian's packages: see .ci/run.
 name: Tests
 
 on:
@@ -29,5 +29,12 @@ jobs:
       - name: Add the loopback addresses that other systems have anyway
         if: runner.os == 'macOS'
         run: for n in {2..20}; do sudo ifconfig lo0 alias "127.0.0.$n"; done
-      - run: dotnet build Reference.sln -c Release
-      - run: dotnet test Reference.sln -c Release --no-build
+      - name: Hide the runner's other programs, which takes user namespaces
+        if: runner.os == 'Linux'
+        run: |
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          echo "BARE=.ci/bare" >> "$GITHUB_ENV"
+      - run: ${{ env.BARE }} dotnet run -c Release --project src/Reference -- demo
+      - run: ${{ env.BARE }} dotnet test Reference.sln -c Release
+      - name: Run the analyzers
+        run: dotnet build Reference.sln -c Release
