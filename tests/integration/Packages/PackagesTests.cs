@@ -36,7 +36,7 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
         await feed.Run(tool, "zoo", "A1", "--folder", "found");
         Assert.True(File.Exists(feed.At("found/A1.json")));
 
-        var mutate = await Installed.Run(tool, "", "mutate");
+        var mutate = await Installed.Run("env", "", "-C", feed.At(""), tool, "mutate");
         Assert.Matches(@"\A.*needs the source.*\n\z", mutate.StandardError);
 
         await using var page = new BackgroundProcess(tool, "page", "--port", "0");
@@ -48,6 +48,21 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
         await cluster.UntilItPrints("^bootstrap: ");
         await layout.Run("produce --topic numbers", Operator.Lines(3));
         Assert.Equal(Operator.Lines(3), await layout.Run("consume --topic numbers --from-beginning --max-messages 3"));
+    }
+
+    [Fact]
+    public async Task The_installed_tool_takes_the_source_from_the_clone_around_its_working_directory()
+    {
+        var tool = await feed.Tool;
+        var prove = await Installed.Run("env", "", "-C", Installed.InRepository("docs"), tool, "prove", "zap");
+        Assert.Matches("spec/proofs has no model .*Zab", prove.StandardError);
+
+        // A stand-in for a clone, whose program prints its arguments.
+        var program = Directory.CreateDirectory(feed.At("clone/src/Reference")).FullName;
+        File.WriteAllText($"{Directory.CreateDirectory(feed.At("clone/eng")).FullName}/released-commit", "");
+        await feed.Run("dotnet", "new", "console", "--no-restore", "-o", program);
+        File.WriteAllText($"{program}/Program.cs", "Console.Write(string.Join(' ', args));");
+        Assert.Equal("pin zab --renew", await feed.Run("env", "-C", program, tool, "pin", "zab", "--renew"));
     }
 
     [Fact]

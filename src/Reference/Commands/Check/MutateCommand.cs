@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Reference.Checking.Tools.Sharding;
 
 namespace Reference.Commands;
@@ -71,11 +70,6 @@ public static class MutateCommand
         }
     }
 
-    private static int RunTool(string[] arguments)
-    {
-        var project = Path.Combine(SourceCode.Find("mutate"), SourceCode.MutationTool);
-        using var tool = Process.Start("dotnet", ["run", "-c", "Release", "--project", project, "--", .. arguments]);
-        tool.WaitForExit();
-        return tool.ExitCode;
-    }
+    private static int RunTool(string[] arguments) =>
+        SourceCode.Run(SourceCode.Find("mutate"), SourceCode.MutationTool, arguments);
 }

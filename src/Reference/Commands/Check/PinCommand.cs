@@ -23,6 +23,10 @@ internal static class PinCommand
         command.SetAction(parsed =>
         {
             var (name, repository) = (parsed.GetValue(core), SourceCode.Find("pin"));
+            // The hashes describe the clone's cores, which may differ from those of an installed program.
+            if (SourceCode.IsInstalledProgram)
+                return SourceCode.Run(repository, SourceCode.Program, parsed.Tokens.Select(token => token.Value));
+
             var chosen = PinnedEffects.All.Where(pins => name == "all" || name == pins.Core);
             var stale = chosen.Count(pins => !IsUpToDate(pins, repository, parsed.GetValue(renew)));
             if (stale > 0) Console.WriteLine("If you intended these changes, accept them with: pin --renew");
