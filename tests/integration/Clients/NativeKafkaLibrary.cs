@@ -11,7 +11,7 @@ namespace Reference.Integration.Clients;
 /// second build needs no SASL library.</remarks>
 internal static class NativeKafkaLibrary
 {
-    private static readonly string[] Builds = ["librdkafka.so", "centos8-librdkafka.so"];
+    private const string WithoutSasl = "centos8-librdkafka.so";
 
     [ModuleInitializer]
     internal static void RegisterResolver()
@@ -20,15 +20,6 @@ internal static class NativeKafkaLibrary
             NativeLibrary.SetDllImportResolver(typeof(Confluent.Kafka.Library).Assembly, Resolve);
     }
 
-    private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? searchPath)
-    {
-        if (name != "librdkafka") return 0;
-        foreach (var build in Builds)
-        {
-            var path = Path.Combine(
-                AppContext.BaseDirectory, "runtimes", RuntimeInformation.RuntimeIdentifier, "native", build);
-            if (NativeLibrary.TryLoad(path, out var library)) return library;
-        }
-        return 0;
-    }
+    private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? searchPath) =>
+        name == "librdkafka" && NativeLibrary.TryLoad(WithoutSasl, assembly, searchPath, out var library) ? library : 0;
 }
