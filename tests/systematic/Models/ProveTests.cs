@@ -13,12 +13,7 @@ public class ProveTests
         [.. ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).Select(model => model.Name)];
 
     [SolverTheory, MemberData(nameof(Models)), Trait("Tier", "Nightly")]
-    public async Task Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(string model)
-    {
-        var output = await Prove(0, model);
-        Assert.Contains("The compiled models are current.", output);
-        Assert.Contains($"{model} is proved", output);
-    }
+    public Task Dafny_verifies_each_model_with_a_fresh_seed(string model) => AssertProved(model, Random.Shared.Next());
 
     [SolverTheory, MemberData(nameof(Models)), Trait("Tier", "Full")]
     public async Task A_model_is_proved_unless_its_files_and_tools_equal_those_of_the_proved_commit(string model)
@@ -30,7 +25,7 @@ public class ProveTests
             ".config/dotnet-tools.json", "src/Reference/Commands/Check/Proofs", ":!*/ProveCommand.cs");
 
         if (changed != "" || !(await Run(0, "z3", "--version")).StartsWith(ProvedWith))
-            await Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(model);
+            await AssertProved(model, seed: 0);
     }
 
     /// <summary>Otherwise a change to one model could break the proof of another, which then isn't run.</summary>
@@ -46,6 +41,13 @@ public class ProveTests
     public async Task Prove_names_the_lemma_that_fails_without_a_condition_and_rejects_a_typo(
         string guard, int code, string why) =>
         Assert.Contains(why, await Prove(code, "--guards", guard));
+
+    private static async Task AssertProved(string model, int seed)
+    {
+        var output = await Prove(0, model, "--seed", $"{seed}");
+        Assert.Contains("The compiled models are current.", output);
+        Assert.Contains($"{model} is proved", output);
+    }
 
     /// <summary>Lists the files that differ from the proved commit's, also those that Git doesn't know yet.</summary>
     private static async Task<string> ChangedSinceProof(params string[] paths)
@@ -69,7 +71,7 @@ public class ProveTests
         var output =
             await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == exitCode, string.Concat(output));
+        Assert.True(process.ExitCode == exitCode, $"{program} {string.Join(' ', arguments)}\n{string.Concat(output)}");
         return string.Concat(output);
     }
 
