@@ -65,7 +65,7 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
         Obeyed("min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", s => Spell(s.MinCompactionLagMs),
             "How long a record is safe from compaction."),
         Obeyed("min.insync.replicas", "min.insync.replicas", s => Spell(s.MinInsyncReplicas),
-            "How many replicas must be in sync for a write with `acks=all`."),
+            "How many replicas must be in sync for a write with `acks=all`, or all if there are fewer."),
         Obeyed("preallocate", "log.preallocate", s => Spell(s.Preallocate),
             "Whether a new segment reserves its space on the disk."),
         Tiered("remote.log.copy.disable"),

@@ -228,7 +228,7 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
         private void CheckCopies(ReplicaState leader, long offset)
         {
             var brokers = Copies.Where(copy => Has(copy.State, leader, offset)).DistinctBy(copy => copy.Broker).Count();
-            if (brokers < leader.Settings.MinInSync)
+            if (brokers < Math.Min(leader.Settings.MinInSync, leader.Replicas.Count))
                 watch.Report(PartitionHistory.AcknowledgedRecordsAreReplicated,
                     $"{id}: offset {offset} was acknowledged when {Words.Count(brokers, "broker")} had it");
         }

@@ -36,7 +36,7 @@ public partial class Replica
 
     /// <summary>Returns whether the ISR has enough members for a batch with acks=all.</summary>
     [Rule("REPL-ACK-1")]
-    protected virtual bool MayAppend(ReplicaState s) => s.Partition!.Isr.Count >= s.Settings.MinInSync;
+    protected virtual bool MayAppend(ReplicaState s) => s.Partition!.Isr.Count >= EffectiveMinInSync(s);
 
     /// <summary>A follower's fetch tells the leader which records the follower has. The leader then checks whether more
     /// records are committed, and whether the follower can join the ISR.</summary>

@@ -76,7 +76,7 @@ internal sealed partial class OneReplicaWorld
     private (ReplicaError Error, bool Applies)[] FaultsOf(ProduceReceived request, bool isDuplicate)
     {
         (ReplicaError, bool)[] faults = [(ReplicaError.NotLeader, !Leads), (ReplicaError.NotEnoughReplicas,
-            Leads && request.Acks == Acks.All && _known!.Isr.Count < _settings.MinInSync)];
+            Leads && request.Acks == Acks.All && _known!.Isr.Count < MinCopies)];
         if (!Leads || isDuplicate || request.Idempotent is not { } batch) return faults;
         if (batch.Kind == BatchKind.Transactional && HeldWith(batch.ProducerId, batch.Epoch).Any()) return faults;
 
@@ -191,7 +191,7 @@ internal sealed partial class OneReplicaWorld
         if (request is null || answer.BaseOffset != (answer.Error == ReplicaError.None ? offset : -1)) return false;
         _waiting = _waiting.Remove((request, offset));
         return IsDue(request, offset, answer.Error, input) || (answer.Error == ReplicaError.NotEnoughReplicasAfterAppend
-            && request.Acks == Acks.All && _known!.Isr.Count < _settings.MinInSync && !_known.Elr.IsEmpty);
+            && request.Acks == Acks.All && _known!.Isr.Count < MinCopies && !_known.Elr.IsEmpty);
     }
 
     private bool IsDue(ProduceReceived request, long offset, ReplicaError error, ReplicaInput input) => error switch

@@ -16,7 +16,7 @@ public sealed class TopicKeyEffects : ConfiguredCluster
 
     private long _batches;
 
-    [Fact, Trait("Setting", "max.message.bytes"), Trait("Setting", "min.insync.replicas")]
+    [Fact, Trait("Setting", "max.message.bytes")]
     [Trait("Setting", "cleanup.policy"), Trait("Setting", "message.timestamp.difference.max.ms")]
     public async Task A_topic_refuses_the_batches_that_its_settings_forbid()
     {
@@ -25,7 +25,6 @@ public sealed class TopicKeyEffects : ConfiguredCluster
         [
             ("retention.ms=-1", ErrorCode.None),
             ("max.message.bytes=100", ErrorCode.MessageTooLarge),
-            ("min.insync.replicas= 2", ErrorCode.NotEnoughReplicas),
             (Compact, ErrorCode.InvalidRecord),
             ("message.timestamp.difference.max.ms=1000", ErrorCode.InvalidTimestamp),
         ];
@@ -34,6 +33,23 @@ public sealed class TopicKeyEffects : ConfiguredCluster
             await Create(broker, $"{error}", [1], setting);
             Assert.Equal(error, (await Produce(broker, $"{error}", Batches.Of(0, 0, 5, new string('x', 100)))).Error);
         }
+    }
+
+    [Fact, Trait("Setting", "min.insync.replicas"), Trait("Rule", "REPL-ACK-1")]
+    public async Task Acks_all_needs_min_insync_replicas_or_all_replicas_if_there_are_fewer()
+    {
+        var broker = await Start(1);
+        await Start(2);
+        await Create(broker, "one", [1], "min.insync.replicas= 2");
+        await Create(broker, "two", [1, 2], "min.insync.replicas= 3");
+        Assert.Equal(ErrorCode.None, await Write("one"));
+        Assert.Equal(ErrorCode.None, await Write("two"));
+
+        await Stop(2);
+
+        await Until(async () => await Write("two") == ErrorCode.NotEnoughReplicas);
+
+        async Task<ErrorCode> Write(string topic) => (await Produce(broker, topic, Batches.Of(0, 0, Now, "x"))).Error;
     }
 
     [Fact, Trait("Setting", "compression.type"), Trait("Setting", "message.timestamp.type")]

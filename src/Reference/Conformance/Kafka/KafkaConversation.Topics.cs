@@ -29,16 +29,10 @@ internal sealed partial class KafkaConversation
         {
             Name = topic.Name,
             Assignments = [.. Enumerable.Range(0, PartitionCount).Select(i => Placed(i, Home))],
-            Configs = ForOneReplica(_theme == Theme.Records ? [Setting(isValid: true)] : []),
+            Configs = _theme == Theme.Records ? [Setting(isValid: true)] : [],
         }]));
         return topic;
     }
-
-    /// <summary>Lets a topic with one replica take <c>acks=all</c>, whatever the cluster's default is.</summary>
-    private TopicSetting[] ForOneReplica(TopicSetting[] settings) =>
-        KafkaProtocol.MinInsyncReplicasOf(survey) == 1 || settings is [{ Name: KafkaProtocol.MinInsyncReplicas }]
-            ? settings
-            : [.. settings, new() { Name = KafkaProtocol.MinInsyncReplicas, Value = "1" }];
 
     private async Task<Topic> AnyTopicAsync()
     {

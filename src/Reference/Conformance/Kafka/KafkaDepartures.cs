@@ -16,7 +16,6 @@ internal static class KafkaDepartures
 
     private static Departure[] OfRecords() =>
     [
-        new("REPL-ACK-1", "too few replicas", d => d is { Api: "Produce", Ours: "NOT_ENOUGH_REPLICAS" }),
         new("REPL-IDEM-8", "overtaking", d => d.Api == "Produce" && d.Follows("Produce", "Sequence=", "Error=")
             && (d.Ours == "NOT_LEADER_OR_FOLLOWER"
                 || (d is { Ours: NoError, Theirs: OutOfOrder } && d.Follows("Produce", "TransactionalId=", "Error=")))),

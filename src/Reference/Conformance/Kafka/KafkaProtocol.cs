@@ -121,7 +121,7 @@ internal sealed class KafkaProtocol : Protocol
         {
             ["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "100",
         };
-        // With fewer brokers than that, ours couldn't write to its internal topics.
+        // With as many brokers as that, our coordinators wait for their followers too.
         var brokers = Math.Clamp(MinInsyncReplicasOf(survey), 1, MostBrokers);
         settings[MinInsyncReplicas] = $"{brokers}";
         try
