@@ -10,7 +10,7 @@ namespace Reference.Broker.Partitions;
 /// <summary>Asks the replicas what each partition has for the client, without reading the logs.</summary>
 public sealed partial class PendingFetch
 {
-    private const short FirstVersionWithZstd = 10, FirstVersionWithRack = 11, FirstVersionWithLeader = 16;
+    private const short FirstVersionWithRack = 11, FirstVersionWithLeader = 16;
     private const short FirstVersionWithStorageError = 6;
 
     /// <summary>
@@ -137,9 +137,9 @@ public sealed partial class PendingFetch
     [Rule("FETCH-READ-2"), Rule("LOG-OLD-2")]
     private ErrorCode? FormatError(HostedPartition partition)
     {
-        if (caller.Version >= FirstVersionWithZstd) return null;
+        if (Old is null) return null;
         if (partition.Settings.Codec == Compression.Zstd) return ErrorCode.UnsupportedCompressionType;
-        return Old is not null && !partition.Settings.DownConversion ? ErrorCode.UnsupportedVersion : null;
+        return partition.Settings.DownConversion ? null : ErrorCode.UnsupportedVersion;
     }
 
     private FetchPartitionResult ResultOf(FetchedPartition wanted, in Offer offer, FetchResponse response)

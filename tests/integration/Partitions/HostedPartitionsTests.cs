@@ -206,10 +206,11 @@ public class HostedPartitionsTests
     [Theory, Trait("Rule", "FETCH-READ-2")]
     [InlineData("producer", 4, ErrorCode.None)]
     [InlineData("producer", 9, ErrorCode.None)]
-    [InlineData("zstd", 9, ErrorCode.UnsupportedCompressionType)]
+    [InlineData("zstd", 3, ErrorCode.UnsupportedCompressionType)]
+    [InlineData("zstd", 4, ErrorCode.None)]
     [InlineData("zstd", 10, ErrorCode.None)]
     [InlineData("gzip", 4, ErrorCode.None)]
-    public async Task Only_topics_with_zstd_compression_refuse_old_clients(
+    public async Task Fetch_gets_zstd_batches_from_version_4_on(
         string compressionType, short version, ErrorCode error)
     {
         var (all, leader) = await StartLeader();

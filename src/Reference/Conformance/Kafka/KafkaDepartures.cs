@@ -28,8 +28,6 @@ internal static class KafkaDepartures
                 && d.Sent("Sequence=")),
         new("LOG-BATCH-1", "LogAppendTime", d => d.Our.Shows("Produce", "INVALID_TIMESTAMP")
             && "89abc".Any(digit => d.Sent($"Attributes=0x{digit} "))),
-        new("FETCH-READ-2", "zstd", d => d is { Api: "Fetch", Ours: "UNSUPPORTED_COMPRESSION_TYPE" }
-            && d.Before.Any(one => one.Shows(one.Api, "Value=zstd"))),
         new("FETCH-READ-3", "sessions", d => !d.IsOfError && d.Sent("SessionId=session#")
             && (d.Sent(" MaxBytes=1 ") || d.Sent(" MaxBytes=1}") || d.Follows("Fetch", " MaxBytes=1}"))
             && d.Follows("Fetch", "SessionEpoch=0 ", "Records=")
