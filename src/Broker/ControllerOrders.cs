@@ -14,7 +14,8 @@ namespace Reference.Broker;
 
 /// <summary>Handles LeaderAndIsr, StopReplica and UpdateMetadata, as <see cref="OrderGate"/> decides.</summary>
 internal sealed class ControllerOrders(
-    BrokerCluster cluster, IPartitions partitions, ControllerHost controller, ILogger log)
+    BrokerCluster cluster, IPartitions partitions, ControllerHost controller, ILogger log,
+    MissedDeletions? missed = null)
 {
     private const short FirstMetadataWithBrokerEpochs = 6;
 
@@ -35,6 +36,7 @@ internal sealed class ControllerOrders(
             cluster.UpdateView(request);
             await cluster.Configs.ReadUncached(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
             await LeaveSocketThread();
+            if (missed is not null) await missed.CatchUpBeforeAsync(request).ConfigureAwait(false);
             var response = await partitions.LeaderAndIsr(request).ConfigureAwait(false);
             if (due.Order.IsFromKafka) await _kafka.WithdrawReportAsync().ConfigureAwait(false);
             return ControllerMessages.WithTopicIds(response, request);

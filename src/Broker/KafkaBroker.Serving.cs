@@ -71,7 +71,7 @@ public sealed partial class KafkaBroker
         return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
             new ConfigAlteration(settings, cluster, changed: () => { }) { Stored = partitions.FollowSettings },
             _producerIds, groups, new ConsumerZnodes(cluster),
-            new ControllerOrders(cluster, partitions, controller, _log), inner);
+            new ControllerOrders(cluster, partitions, controller, _log, _missedDeletions), inner);
     }
 
     private TransactionApis StartTransactions(TopicCreation topics)

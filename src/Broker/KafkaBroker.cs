@@ -44,6 +44,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     private FeatureWatch? _features;
     private LogFolders? _folders;
     private HostedPartitions? _partitions;
+    private MissedDeletions? _missedDeletions;
     private GroupHost? _groups;
     private TransactionHost? _transactions;
     // A marker waits for replication, so verifications have connections of their own.
@@ -117,6 +118,11 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         await (_features = new(_cluster!, _log)).StartAsync(_session!).ConfigureAwait(false);
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs(check.Topics).ConfigureAwait(false);
+        _missedDeletions = new(_cluster!, _partitions!.Orders, clock, _log);
+        var roster = new RosterWatch(_cluster!, _controller!.FollowRoster, clock, _log);
+        var caughtUp = Task.WhenAll(
+            [_missedDeletions.StartAsync(_session!, _closing.Token), roster.StartAsync(_session!, _closing.Token)]);
+        await await Task.WhenAny([caughtUp, _partitions.Completion, _cluster!.Background.Failed]).ConfigureAwait(false);
         await LoadAclsAsync().ConfigureAwait(false);
         var logins = await OpenLoginsAsync().ConfigureAwait(false);
         var endpoints = Listen(logins);
@@ -124,6 +130,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         if (!_registered.Task.IsCompleted) return;      // The broker was stopped while it waited for its id.
         _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);
         await check.RememberAsync(_session.Client).ConfigureAwait(false);
+        await await Task.WhenAny([roster.EnterAsync(), Failed]).ConfigureAwait(false);
         _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoints}",
             settings.BrokerId, _cluster.ClusterId, string.Join(", ", endpoints));
     }
@@ -177,6 +184,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var check = new ClusterCheck(Dirs.Roots, settings.ZooKeeperConnect, meta?.ClusterId, topics)
         {
             Key = settings.EnsembleKey,
+            Broker = settings.BrokerId,
             Surveys = Dirs.Surveys,
         };
         var log = logs.CreateLogger("ensemble");
@@ -223,6 +231,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         {
             ControlPlane = settings.ControlPlaneListenerName,
             Dialer = _cluster.Dialer,
+            ReadRegistered = () => Registrations.TryReadLatestIdsAsync(_session!.Client),
         };
         _cluster.Configs.Changed += _ => FollowDefaults();
         FollowDefaults();

@@ -55,8 +55,8 @@ public sealed partial class BrokerCluster : ICluster
 
     internal BrokerDialer Dialer { get; }
 
-    /// <summary>Raised with the metadata before and after each UpdateMetadata request, and with whether the request
-    /// was a controller's first. The broker confirms the request afterwards. A handler must not block.</summary>
+    /// <summary>Raised with the metadata before and after each UpdateMetadata request, and with whether the broker
+    /// may have missed a deletion. It confirms the request afterwards. A handler must not block.</summary>
     internal event Action<ClusterView, ClusterView, bool>? ViewChanged;
 
     /// <inheritdoc/>
@@ -148,10 +148,11 @@ public sealed partial class BrokerCluster : ICluster
         {
             var before = _view;
             Volatile.Write(ref _view, _view.After(request, replacesAll));
-            if (isFirst) Configs.DoubtAll();
+            var mayHaveMissed = isFirst || request.Topics.Any(t => before.HasPredecessorOf(t.Name, t.TopicId));
+            if (mayHaveMissed) Configs.DoubtAll();
             foreach (var topic in replacesAll ? Configs.CachedTopics : request.Topics.Select(t => t.Name))
                 if (!_view.Topics.ContainsKey(topic)) Configs.Forget(topic);
-            ViewChanged?.Invoke(before, _view, isFirst);
+            ViewChanged?.Invoke(before, _view, mayHaveMissed);
         }
         _hasMetadata.TrySetResult();
     }
@@ -178,6 +179,7 @@ public sealed partial class BrokerCluster : ICluster
     /// <summary>Stores the broker addresses and broker epochs that a LeaderAndIsr request contains.</summary>
     public void UpdateView(LeaderAndIsrRequest request)
     {
+        if (request.Topics.Any(topic => View.HasPredecessorOf(topic.Name, topic.TopicId))) Configs.DoubtAll();
         lock (_gate) Volatile.Write(ref _view, _view.After(request));
     }
 

@@ -61,6 +61,10 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
     /// <summary>Returns the id of a topic, or <see cref="Guid.Empty"/> if this broker knows none.</summary>
     public Guid IdOf(string topic) => Ids.GetValueOrDefault(topic);
 
+    /// <summary>Returns whether a topic was deleted and created again since this metadata.</summary>
+    internal bool HasPredecessorOf(string topic, Guid id) =>
+        id != Guid.Empty && Ids.TryGetValue(topic, out var known) && known != id;
+
     /// <summary>Returns the name of the topic with the given id, or null if there is none.</summary>
     public string? NameOf(Guid id) => Names.GetValueOrDefault(id);
 

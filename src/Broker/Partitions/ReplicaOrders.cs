@@ -5,6 +5,7 @@ using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using MissedDeletion = Reference.Replication.Controllers.MissedDeletion;
 
 namespace Reference.Broker.Partitions;
 
@@ -48,6 +49,28 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             select errands.Add(id, new PartitionError { Topic = topic.Name, Index = order.Index },
                 result => result.Error = Stop(id, order), needsAllFolders: () => order.Delete);
         return new(errands.RunAsync(new StopReplicaResponse { Partitions = [.. results] }));
+    }
+
+    /// <summary>Returns whether a command names a partition whose log has another topic id, or none.</summary>
+    public Task<bool> MeetsOtherTopicIdAsync(LeaderAndIsrRequest request) => host.Ask(() => request.Topics.Any(topic =>
+        topic.TopicId != Guid.Empty && topic.Partitions.Any(order =>
+            host.Find(new(topic.Name, order.Index)) is { } old && old.TopicId != topic.TopicId.ToTopicUuid())));
+
+    /// <summary>Deletes the logs of deleted topics, and the ledger's entries for their lost logs.</summary>
+    public async Task DeleteAsync(IEnumerable<MissedDeletion> deletions)
+    {
+        var (byName, errands) = (deletions.ToLookup(deletion => deletion.Topic), NewErrands());
+        var stored = await host.Ask(() => host.Lookup.All.Select(partition => partition.Id)
+            .Union(folders.Lost.Partitions).Where(id => byName.Contains(id.Topic)).ToList()).ConfigureAwait(false);
+        foreach (var id in stored) errands.Add(id, id, DeleteIfCovered, needsAllFolders: () => true);
+        await errands.RunAsync(stored).ConfigureAwait(false);
+
+        void DeleteIfCovered(PartitionId id)
+        {
+            if (!byName[id.Topic].Any(deletion => deletion.Covers(host.Find(id)?.TopicId ?? TopicUuid.None))) return;
+            logger.LogInformation("{Partition}: the log goes, because its topic was deleted without this broker", id);
+            Stop(id, new() { LeaderEpoch = -1, Delete = true });
+        }
     }
 
     public void FollowSettings(string[]? topics)

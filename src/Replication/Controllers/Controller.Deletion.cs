@@ -7,25 +7,32 @@ namespace Reference.Replication.Controllers;
 /// controller deletes the topic's znodes.</summary>
 public partial class Controller
 {
-    /// <summary>Starts the deletion of each topic that a client wants to delete. When all replicas of a topic have
-    /// deleted their data, the controller deletes the topic's znodes.</summary>
+    /// <summary>A tool can write any number of made-up brokers into an assignment, but the write that removes the
+    /// topic must fit into the ensemble's limit.</summary>
+    private const int MaxMissedDeletionsPerTopic = 1000;
+
+    /// <summary>Starts the deletion of each topic that a client wants to delete. When the brokers have deleted its
+    /// data, the controller deletes the topic's znodes.</summary>
     private Step RunDeletions(ControllerState s, Input input)
     {
         // A request without a topic must go at once, or it would delete the next topic of that name.
         var mayWait = input is not (Listed { Folder.Kind: MetadataKind.Deletions } or CreateTopics);
         if (s.Deletions.IsEmpty || (mayWait && PutsOffScan(s, input, s.Deletions.Count))) return Done(s);
-        var mayBeDone = SkipQueued(s.Deletions, s.Deletions.Count, s.Outboxes.Values)
+        var mayBeDone = SkipQueued(s.Deletions, s.Deletions.Count, AwaitedOutboxes(s))
             .Except(s.Writes.OfType<RemoveTopic>().Select(w => w.Topic)).ToImmutableSortedSet(StringComparer.Ordinal);
         return Done(s).ThenEach(s.Deletions, (next, name) =>
         {
             var topic = s.Topics.GetValueOrDefault(name);
             if (topic is null || !settings.DeleteTopics) return DropDeletionRequest(next, name);
-            if (topic is { Deleting: false, Assignment: not null } && !IsMoving(topic)
+            if (topic is { Deleting: false, Assignment: not null, IsChanging: false, Wishes.IsEmpty: true }
                 && PartitionsOf(s, name).All(p => p.View.IsLoaded))
                 return Done(StartDeletion(next, name));
             if (!topic.Deleting || !mayBeDone.Contains(name) || !IsDeleted(s, name)) return Done(next);
             return RemoveZnodes(next, name,
-                [MetadataKey.Topic(name), MetadataKey.TopicSettings(name), MetadataKey.Deletion(name)]);
+            [
+                MetadataKey.Topic(name), MetadataKey.TopicSettings(name), MetadataKey.Deletion(name),
+                .. MissedDeletions(s, name),
+            ]);
         });
     }
 
@@ -81,18 +88,39 @@ public partial class Controller
         return s;
     }
 
-    /// <summary>Returns whether all replicas of a topic have deleted their data, and all registered brokers have
-    /// removed the topic from their metadata.</summary>
-    /// <remarks>The controller also waits for replicas on brokers that are down, because a broker could mistake its old
-    /// data for that of a new topic. A later controller can't tell brokers to forget a topic that it has never
-    /// seen.</remarks>
+    /// <summary>Returns whether the brokers have deleted a topic's data and removed it from their metadata, except for
+    /// those that can catch up later.</summary>
     [Rule("CTRL-DELETE-2")]
     protected virtual bool IsDeleted(ControllerState s, string name) =>
-        PartitionsOf(s, name).All(p => p.View.Undeleted.IsEmpty && !p.View.IsWriting)
-        && !s.Outboxes.Values.Any(o => o.Concerns(name));
+        PartitionsOf(s, name).All(p => p.View.Undeleted.All(b => MayMissDeletion(s, b)) && !p.View.IsWriting)
+        && !AwaitedOutboxes(s).Any(o => o.Concerns(name));
+
+    /// <summary>No deletion waits for a broker that is down or unreachable, unless it is a legacy broker, which could
+    /// take its old logs for those of a new topic.</summary>
+    [Rule("CTRL-DELETE-2")]
+    private bool MayMissDeletion(ControllerState s, BrokerId broker) =>
+        s.Roster is { } roster && !roster.Legacy.Contains(broker)
+        && (!s.Brokers.ContainsKey(broker)
+            || (roster.Known.Contains(broker) && (!IsLive(s, broker) || Silent(s).Contains(broker))));
+
+    private IEnumerable<Outbox> AwaitedOutboxes(ControllerState s) =>
+        s.Outboxes.Where(o => !MayMissDeletion(s, o.Key)).Select(o => o.Value);
+
+    /// <summary>Returns a znode for each broker that may still have a log of a deleted topic.</summary>
+    [Rule("CTRL-DELETE-5")]
+    protected virtual ImmutableArray<MetadataKey> MissedDeletions(ControllerState s, string name) =>
+        s.Roster is not { } roster ? [] :
+        [
+            .. PartitionsOf(s, name).SelectMany(p => p.View.Undeleted.Union(Dismissed(s, p.Id))).Distinct()
+                .OrderByDescending(roster.Known.Contains).Take(MaxMissedDeletionsPerTopic)
+                .Select(new MissedDeletion(name, s.Topics[name].Id).KeyFor),
+        ];
 
     private Step RemoveZnodes(ControllerState s, string name, ImmutableArray<MetadataKey> entries) =>
-        Commit(s, new RemoveTopic(name, entries), entries.Select(e => new RemoveEntry(e)));
+        Commit(s, new RemoveTopic(name, entries), entries.Select(MetadataOperation (key) =>
+            key.Kind == MetadataKind.MissedDeletion
+                ? new CreateEntry(key, EmptyEntry.Instance)
+                : new RemoveEntry(key)));
 
     /// <summary>The controller couldn't delete a topic's znodes, because one of these znodes doesn't exist. The
     /// controller tries again without the missing znode, unless it has meanwhile seen the topic go. Otherwise a later

@@ -30,6 +30,7 @@ public partial class Controller
         {
             Phase = ControllerPhases.After(s.Phase, why),
             Defaults = s.Defaults,
+            Roster = s.Roster,
             Reach = s.IsController ? Reach.Unknown : new() { Controller = s.Reach.Controller },
         };
 

@@ -88,7 +88,7 @@ public partial class Controller
 
     /// <summary>
     /// Returns whether a reassignment or a write of the topic's znode is in progress. Until that ends, the topic can't
-    /// get more partitions or be deleted.
+    /// get more partitions.
     /// </summary>
     [Rule("CTRL-MOVE-8")]
     private static bool IsMoving(TopicView topic) =>

@@ -50,12 +50,9 @@ public partial class Controller
                 : new(id, ErrorCode.NoReassignmentInProgress, $"{id} isn't moving.");
         if (move is not null && move.Target.SequenceEqual(replicas)) return null;
         if (s.Deletions.Contains(id.Topic) && settings.DeleteTopics) return UnknownPartition(id);
-        if (TopicRules.RefuseReplicas(id.Topic, [replicas], replicas.Length) is { } wrong)
-            return new(id, wrong.Error, wrong.Message);
-        return replicas.Except(s.Partitions[id].Replicas).Where(r => !IsLive(s, r)).ToImmutableArray() is [var dead, ..]
-            ? new(id, ErrorCode.InvalidReplicaAssignment,
-                $"Broker {dead} isn't live. The live brokers are {BrokerSet.Of(s.Brokers.Keys).Except(s.Doubted)}.")
-            : null;
+        var wrong = TopicRules.RefuseReplicas(id.Topic, [replicas], replicas.Length)
+            ?? TopicRules.RefuseUnknown(id.Topic, [[.. replicas.Except(s.Partitions[id].Replicas)]], KnownBrokers(s));
+        return wrong is null ? null : new(id, wrong.Error, wrong.Message);
     }
 
     /// <summary>The replication factor of a moving partition is that of its target.</summary>

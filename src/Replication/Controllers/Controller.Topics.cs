@@ -104,8 +104,8 @@ public partial class Controller
             var similar = existing[Folded(name)].Concat(requested[Folded(name)].Where(call.Waiting.ContainsKey));
             var refused = asked.Length > 1
                 ? DuplicateError(name)
-                : TopicRules.Refuse(asked[0], similar, s.Brokers.Keys, settings, created)
-                    ?? RefuseOtherCase(similar, name);
+                : TopicRules.Refuse(asked[0], similar, KnownBrokers(s), settings, created)
+                    ?? RefuseOtherCase(similar, name) ?? RefuseBrokers(s, name, asked[0].Assignment.Values);
             var assignment = refused is null ? Place(s, asked[0]) : new([]);
             var next = TopicRules.LoadAfter(load, assignment.Partitions);
             refused ??= TopicRules.RefuseSize(name, assignment) ?? TopicRules.RefuseLoad(name, load, next, settings);
@@ -136,22 +136,6 @@ public partial class Controller
             ? new(name, ErrorCode.InvalidTopic, $"Topic '{name}' would share its folders with '{other}', because the "
                 + $"file system of broker {settings.Me} ignores case. Choose another name.")
             : null;
-
-    private TopicAssignment Place(ControllerState s, NewTopic topic)
-    {
-        var plain = TopicRules.AssignmentOf(topic, s.Brokers.Keys, settings);
-        return topic.Assignment.IsEmpty && RacksOf(s) is { HasSeveralRacks: true } racks
-            ? new(racks.Of(plain.Partitions.Length, plain.Partitions[0].Length, topic.Spread))
-            : plain;
-    }
-
-    private static TopicAssignment Place(ControllerState s, NewPartitions asked, TopicAssignment current) =>
-        asked.Assignment.IsEmpty && RacksOf(s) is { HasSeveralRacks: true } racks
-            ? new([.. current.Partitions, .. racks.OfAdded(current.Partitions, asked.Count)])
-            : TopicRules.AssignmentOf(asked, current, s.Brokers.Keys);
-
-    private static RackPlacement RacksOf(ControllerState s) =>
-        new(s.Brokers.Values.Select(b => (b.Id, b.Registration.Rack)));
 
     /// <summary>
     /// Returns the number of replicas on each broker, including the replicas of topics whose creation is in progress.
@@ -225,7 +209,8 @@ public partial class Controller
             var refused = asked.Length > 1
                 ? DuplicateError(name)
                 : RefuseWhileMoving(name, topic)
-                    ?? TopicRules.Refuse(asked[0], topic, s.Brokers.Keys, settings, created);
+                    ?? TopicRules.Refuse(asked[0], topic, KnownBrokers(s), settings, created)
+                    ?? RefuseBrokers(s, name, asked[0].Assignment);
             var grown = refused is null ? Place(s, asked[0], topic!.Assignment!) : new([]);
             var added = grown.Partitions.Skip(topic?.Assignment?.Partitions.Length ?? 0).ToImmutableArray();
             var next = TopicRules.LoadAfter(load, added);

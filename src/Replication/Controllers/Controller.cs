@@ -40,6 +40,7 @@ public partial class Controller(ControllerSettings settings)
         MovePartitions m => OnMovePartitions(s, m),
         MoveKeepingFactor m => AcceptMoves(s, m.Request, keepsFactor: true),
         DefaultsChanged m => OnDefaultsChanged(s, m.Defaults),
+        RosterRead m => Done(s with { Roster = m.Roster }),
         AlterIsrs m => OnAlterIsrs(s, m),
         AllocateProducerIds m => OnAllocateProducerIds(s, m),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),

@@ -65,6 +65,9 @@ public enum MetadataKind
     DiskFailures,
 
     DiskFailure,
+
+    /// <summary>The znode that tells a broker to delete its logs of a topic that was deleted without it.</summary>
+    MissedDeletion,
 }
 
 /// <summary>Identifies a znode in which a Kafka cluster stores metadata.</summary>
@@ -123,6 +126,7 @@ public readonly partial record struct MetadataKey(MetadataKind Kind, string Name
         MetadataKind.ProducerIds => "/latest_producer_id_block",
         MetadataKind.DiskFailures => "/log_dir_event_notification",
         MetadataKind.DiskFailure => $"/log_dir_event_notification/{Name}",
+        MetadataKind.MissedDeletion => $"{MissedDeletion.FolderOf(Number)}/{Name}",
         _ => throw new InvalidOperationException($"no path for {Kind}"),
     };
 

@@ -39,10 +39,10 @@ public sealed partial record GrowTopic(CallId Call, string Topic) : PendingWrite
 /// deletion when it sees the new znode.</summary>
 public sealed partial record RequestDeletion(CallId Call, string Topic) : PendingWrite;
 
-/// <summary>A write to ZooKeeper that deletes the znodes of a topic. The controller sends it after all replicas have
-/// deleted the topic's data.</summary>
+/// <summary>A write to ZooKeeper that deletes the znodes of a topic. The controller sends it after the reachable
+/// replicas have deleted the topic's data.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Entries">The topic's znodes, in the order of the write's operations.</param>
+/// <param name="Entries">The znodes to remove, and the missed deletions to create, in the write's order.</param>
 public sealed partial record RemoveTopic(string Topic, ImmutableArray<MetadataKey> Entries) : PendingWrite;
 
 /// <summary>A pending write that deletes notification znodes from ZooKeeper. For example, the controller deletes the

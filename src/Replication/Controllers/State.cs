@@ -160,6 +160,9 @@ public sealed partial record ControllerState : IFingerprinted
     /// </summary>
     public TopicDefaults? Defaults { get; init; }
 
+    /// <summary>Null until the host has read it. It is kept when this broker stops being the controller.</summary>
+    internal Roster? Roster { get; init; }
+
     internal Reach Reach { get; init; } = Reach.Unknown;
 
     /// <summary>Whether this broker believes that it is the controller.</summary>

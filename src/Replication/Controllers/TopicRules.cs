@@ -142,7 +142,7 @@ public static class TopicRules
         var factor = ReplicationFactor(topic, settings);
         if (factor <= brokers) return null;
         return new(topic.Name, ErrorCode.InvalidReplicationFactor,
-            $"Replication factor {factor} is larger than the number of live brokers, {brokers}.");
+            $"Replication factor {factor} is larger than the number of brokers, {brokers}.");
     }
 
     private static TopicResult? RefuseAssignment(NewTopic topic)
@@ -201,17 +201,22 @@ public static class TopicRules
         {
             if (current[0].Length <= live.Count()) return null;
             return new(asked.Name, ErrorCode.InvalidReplicationFactor,
-                $"Replication factor {current[0].Length} is larger than the number of live brokers, {live.Count()}.");
+                $"Replication factor {current[0].Length} is larger than the number of brokers, {live.Count()}.");
         }
         if (asked.Assignment.Length != asked.Count - current.Length)
             return new(asked.Name, ErrorCode.InvalidReplicaAssignment,
                 $"The topic gets {asked.Count - current.Length} new partitions, "
                 + $"but the assignment lists {asked.Assignment.Length}.");
-        if (asked.Assignment.SelectMany(r => r).Except(live).Any())
-            return new(asked.Name, ErrorCode.InvalidReplicaAssignment,
-                "The assignment names a broker that isn't live.");
-        return RefuseReplicas(asked.Name, asked.Assignment, current[0].Length);
+        return RefuseReplicas(asked.Name, asked.Assignment, current[0].Length)
+            ?? RefuseUnknown(asked.Name, asked.Assignment, BrokerSet.Of(live));
     }
+
+    internal static TopicResult? RefuseUnknown(
+        string topic, IEnumerable<ImmutableArray<BrokerId>> partitions, BrokerSet known) =>
+        partitions.SelectMany(replicas => replicas).Where(broker => !known.Contains(broker))
+            .Select(broker => new TopicResult(topic, ErrorCode.InvalidReplicaAssignment,
+                $"Broker {broker} has never registered. Start it first, or choose among the brokers {known}."))
+            .FirstOrDefault();
 
     /// <summary>Returns which brokers will store each partition of a new topic.</summary>
     public static TopicAssignment AssignmentOf(NewTopic topic, IEnumerable<BrokerId> live, ControllerSettings settings)
@@ -231,12 +236,12 @@ public static class TopicRules
         return new([.. current.Partitions, .. added]);
     }
 
-    private static int Partitions(NewTopic topic, ControllerSettings settings)
+    internal static int Partitions(NewTopic topic, ControllerSettings settings)
     {
         if (!topic.Assignment.IsEmpty) return topic.Assignment.Count;
         return topic.Partitions == -1 ? settings.DefaultPartitions : topic.Partitions;
     }
 
-    private static int ReplicationFactor(NewTopic topic, ControllerSettings settings) =>
+    internal static int ReplicationFactor(NewTopic topic, ControllerSettings settings) =>
         topic.ReplicationFactor == -1 ? settings.DefaultReplicationFactor : topic.ReplicationFactor;
 }

@@ -80,11 +80,19 @@ public sealed partial class ControllerWorld
         Require("CTRL-DELETE-2", "a topic's settings go with it, so that no successor inherits them",
             write.Operations.Contains(new RemoveEntry(MetadataKey.TopicSettings(topic))));
         Require("CTRL-DELETE-2",
-            "a topic's znodes go only on request, when no replica has a log and no broker lists it",
+            "a topic's znodes go only on request, when no live or legacy broker has a log or lists it",
             _doomed.Contains(topic)
-                && PartitionsOf(topic, Heard).All(p => p.Replicas.All(r => _deleted.Contains((p.Id, r)))
-                && !Sent.Any(send => send.Request is UpdateMetadata update
+                && PartitionsOf(topic, Heard).All(p => !Holders(p).Any(MustConfirm)
+                && !Sent.Any(send => MustConfirm(send.To) && send.Request is UpdateMetadata update
                     && update.Partitions.Any(o => o.Partition == p.Id))));
+        Require("CTRL-DELETE-5", "a replica that may still have its log finds the deletion in the ensemble",
+            PartitionsOf(topic, Heard).SelectMany(Holders).All(broker => write.Operations.Any(o =>
+                o is CreateEntry { Key.Kind: MetadataKind.MissedDeletion } && o.Key.Number == broker.Value
+                && MissedDeletion.Parse(o.Key.Name)?.Topic == topic)));
+
+        IEnumerable<BrokerId> Holders(Partition p) => p.Replicas.Where(r => !_deleted.Contains((p.Id, r)));
+
+        bool MustConfirm(BrokerId broker) => IsLive(broker) || _roster?.Legacy.Contains(broker) != false;
     }
 
     /// <summary>The brokers that the controller's requests reach, as far as it can know.</summary>

@@ -25,9 +25,13 @@ public sealed partial class ControllerWorld
     /// which were removed by hand before it loaded, even if it sees a namesake of their topic go.</summary>
     private ImmutableHashSet<PartitionId> _vanished = [];
 
+    private Roster? _roster;
+
     private sealed record Partition(PartitionId Id, ImmutableArray<BrokerId> Replicas, PartitionState? State);
 
     private IEnumerable<BrokerId> HeardBrokers => RandomTopics.Brokers.Where(id => HeardBroker(id) is not null);
+
+    private IEnumerable<BrokerId> KnownBrokers => HeardBrokers.Union(_roster?.Known ?? []);
 
     private IEnumerable<string> HeardTopics => _heard.Keys.Where(k => k.Kind == MetadataKind.Topic).Select(k => k.Name);
 
@@ -68,6 +72,7 @@ public sealed partial class ControllerWorld
         {
             case Connected or Disconnected or Expired: (_writes, _duties) = ([], []); break;
             case Found found: foreach (var (key, node) in found.Entries) Hear(key, node); break;
+            case RosterRead read: _roster = read.Roster; break;
             case Listed listed: HearChildren(listed); break;
             case Wrote or Denied { IsWrite: true }: HearResult(input as Wrote); break;
             case ConnectionRefused refused when _isActive && refused.BrokerEpoch.Value == HeardEpoch(refused.Broker):

@@ -65,7 +65,8 @@ public sealed partial class ControllerWorld
         var faults = TopicTerms.Those((ErrorCode.NotController, !_isActive), (ErrorCode.InvalidRequest, copies > 1),
             (ErrorCode.UnknownTopicOrPartition, p is null || (isNew && IsMarked(id.Topic))),
             (ErrorCode.InvalidReplicaAssignment, isNew && !(AreReplicas(target) && added.TrueForAll(broker =>
-                IsLive(broker) && load.Count(other => other == broker) < Settings.MaxReplicasPerBroker))));
+                KnownBrokers.Contains(broker)
+                && load.Count(other => other == broker) < Settings.MaxReplicasPerBroker))));
         var isUnderWay = MoveOf(id) is not null || _wishes.Any(wish => wish is { IsMove: true, Results.IsEmpty: true }
             && wish.Partition == id);
         var excuses = TopicTerms.Those((ErrorCode.UnknownTopicOrPartition, _doomed.Contains(id.Topic)),

@@ -99,8 +99,13 @@ public sealed partial class ControllerWorld
         if (Sent.IsEmpty)
             Expect(ControllerProgress.ClientsAreAnswered,
                 _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
-        if (idle.Count == Registered.Count() && !_wasDenied && _doomed.All(t => HeardAssignment(t)!.Moves.IsEmpty))
+        if (idle.Count == Registered.Count() && !_wasDenied)
+        {
             Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
+            Require("CTRL-DELETE-2", "of the brokers that are down, only a legacy broker holds up a deletion",
+                _roster is null || _doomed.All(topic =>
+                    PartitionsOf(topic, Heard).Any(p => p.Replicas.Any(_roster.Legacy.Contains))));
+        }
 
         bool IsOver(Wish wish) => wish.IsFulfilled is null || wish.Partition is not null
             || (wish.IsFulfilled(this) && PartitionsOf(wish.Topic, Heard).All(p => p.State is not null));

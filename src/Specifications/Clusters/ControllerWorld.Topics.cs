@@ -58,7 +58,12 @@ public sealed partial class ControllerWorld
     private void Accept(CallId call, int timeoutMs, ImmutableArray<Effect> effects, IEnumerable<Change> changes)
     {
         var load = Load();
-        TopicTerms terms = new(Settings, [.. HeardBrokers], [.. HeardTopics, .. Creations.Select(c => c.Key.Name)], 0);
+        TopicTerms terms =
+            new(Settings, [.. HeardBrokers.Where(IsLive)], [.. HeardTopics, .. Creations.Select(c => c.Key.Name)], 0)
+            {
+                Down = [.. KnownBrokers.Where(id => !IsLive(id))],
+                Registered = _roster is null ? null : BrokerSet.Of(HeardBrokers),
+            };
         var written = effects.OfType<Write>().SelectMany(write => write.Operations).ToList();
         var answer = effects.OfType<AnswerTopics>().FirstOrDefault(one => one.Call == call);
         foreach (var copies in changes.GroupBy(change => change.Name))

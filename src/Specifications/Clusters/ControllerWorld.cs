@@ -43,6 +43,7 @@ public sealed partial class ControllerWorld(Rules rules)
         new("!faults stop", w => w.Recover(), w => w._isActive || !w._ensemble.IsIdle),
         new("!the ensemble denies a request", w => w.Deny(), w => !w._ensemble.Requests.IsEmpty),
         new("an operator acts", w => w.OperatorActs(), w => w._isActive),
+        new("the roster is read", w => w.ReadRoster(), w => w._roster is null || !w._doomed.IsEmpty),
     ];
 
     private static readonly ImmutableArray<Reachable<Effect>> RareEffects =
@@ -53,6 +54,7 @@ public sealed partial class ControllerWorld(Rules rules)
         new("a client creates a topic", e => Writes<CreateEntry>(e, MetadataKind.Topic)),
         new("a topic grows", e => Writes<SetEntry>(e, MetadataKind.Topic)),
         new("a topic is deleted", e => Writes<RemoveEntry>(e, MetadataKind.Topic)),
+        new("a broker misses a deletion", e => Writes<CreateEntry>(e, MetadataKind.MissedDeletion)),
         new("leftover settings are overwritten", e => Writes<SetEntry>(e, MetadataKind.TopicSettings)),
         new("a report of lost records is cleared", e => Writes<SetEntry>(e, MetadataKind.Broker)),
         new("no replica is allowed to lead", e => e is ReportNoCandidate),
@@ -120,6 +122,12 @@ public sealed partial class ControllerWorld(Rules rules)
 
     private static MetadataValue? ValueIn(MetadataOperation operation) =>
         (operation as SetEntry)?.Value ?? (operation as CreateEntry)?.Value;
+
+    private void ReadRoster()
+    {
+        BrokerSet known = [.. RandomTopics.Brokers.Where(_ => !Dice.OneIn(6))];
+        Give(new RosterRead(new(known, [.. known.Where(_ => Dice.OneIn(6))])));
+    }
 
     private void Give(Input input)
     {

@@ -14,6 +14,14 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
     public const string GoodPlacement =
         "new replicas are where the client wants them, or else spread over live brokers and racks";
 
+    /// <summary>The brokers that may get replicas although they aren't live.</summary>
+    public ImmutableArray<BrokerId> Down { get; init; } = [];
+
+    /// <summary>One of these must be in each row of a client's assignment. Null while there is no roster.</summary>
+    public BrokerSet? Registered { get; init; }
+
+    private ImmutableArray<BrokerId> Known => [.. Live, .. Down];
+
     public static ImmutableHashSet<ErrorCode> Those(params IEnumerable<(ErrorCode Error, bool Applies)> reasons) =>
         [.. reasons.Where(reason => reason.Applies).Select(reason => reason.Error)];
 
@@ -28,12 +36,12 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
                 || (Settings.FoldersIgnoreCase && other.Equals(topic.Name, StringComparison.OrdinalIgnoreCase))))),
         (ErrorCode.InvalidPartitions, CountOf(topic) < 1 || Earlier + CountOf(topic) > Settings.MaxPartitions),
         (ErrorCode.InvalidReplicationFactor,
-            topic.Assignment.IsEmpty && (SizeOf(topic) < 1 || SizeOf(topic) > Live.Length)),
+            topic.Assignment.IsEmpty && (SizeOf(topic) < 1 || SizeOf(topic) > Known.Length)),
         (ErrorCode.InvalidRequest,
             !topic.Assignment.IsEmpty && (topic.Partitions, topic.ReplicationFactor) != (-1, -1)),
         (ErrorCode.InvalidReplicaAssignment,
             !topic.Assignment.Keys.SequenceEqual(Enumerable.Range(0, topic.Assignment.Count))
-            || !topic.Assignment.Values.All(row => AreReplicas(row, topic.Assignment[0].Length))),
+            || !topic.Assignment.Values.All(row => AreReplicas(row, topic.Assignment[0].Length) && CanStart(row))),
         (ErrorCode.InvalidConfig,
             !topic.Settings.All(setting => TopicSettingRules.Allows(setting.Key, setting.Value))));
 
@@ -41,10 +49,11 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
         old is not [[_, ..] first, ..] ? [ErrorCode.UnknownTopicOrPartition] : Those(
             (ErrorCode.InvalidPartitions, growth.Count <= old.Length
                 || Math.Max(growth.Count, Earlier + growth.Count - old.Length) > Settings.MaxPartitions),
-            (ErrorCode.InvalidReplicationFactor, growth.Assignment.IsEmpty && first.Length > Live.Length),
+            (ErrorCode.InvalidReplicationFactor, growth.Assignment.IsEmpty && first.Length > Known.Length),
             (ErrorCode.InvalidReplicaAssignment,
                 !growth.Assignment.IsEmpty && (old.Length + growth.Assignment.Length != growth.Count
-                || !growth.Assignment.All(row => AreReplicas(row, first.Length) && row.All(Live.Contains)))));
+                || !growth.Assignment.All(row =>
+                    AreReplicas(row, first.Length) && row.All(Known.Contains) && CanStart(row)))));
 
     /// <param name="asked">A <see cref="NewTopic"/> or a <see cref="NewPartitions"/>.</param>
     public bool IsPlaced(object asked, ImmutableArray<ImmutableArray<BrokerId>> old,
@@ -56,11 +65,17 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
         var added = rows.Skip(old.Length).ToList();
         var leads = Live.Select(id => added.Count(row => row is [var leader, ..] && leader == id)).ToList();
         return rows.Length == count && old.Concat(chosen).Zip(rows).All(pair => pair.First.SequenceEqual(pair.Second))
-            && (chosen.Count > 0 || (leads.Max() - leads.Min() <= 1 && added.TrueForAll(row => AreReplicas(row, size)
-                && row.All(Live.Contains) && RacksIn(row) == Math.Min(size, RacksIn(Live)))));
+            && (chosen.Count > 0 || (added.TrueForAll(row => AreReplicas(row, size) && row.All(Known.Contains))
+                && (Live.IsEmpty || (leads.Max() - leads.Min() <= 1 && added.TrueForAll(IsSpread)))));
+
+        bool IsSpread(ImmutableArray<BrokerId> row) => row.Take(Live.Length).All(Live.Contains)
+            && RacksIn(row.Take(Live.Length)) == Math.Min(size, RacksIn(Live));
 
         int RacksIn(IEnumerable<BrokerId> brokers) => brokers.DistinctBy(id => RandomTopics.RackOf(id, racks)).Count();
     }
+
+    private bool CanStart(ImmutableArray<BrokerId> row) =>
+        Registered is null || (row.All(Known.Contains) && row.Any(Registered.Contains));
 
     private int SizeOf(NewTopic topic) => topic.ReplicationFactor == -1 ? Settings.DefaultReplicationFactor
         : topic.ReplicationFactor;

@@ -76,7 +76,7 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
     [Rule("CTRL-CONFIG-3"), Rule("CTRL-CONFIG-6")]
     private async Task<bool> TryStoreAsync(ConfigEdit[] edits)
     {
-        string[] folders = [.. edits.Where(IsDeletedIfEmpty).Select(FolderOf).Distinct()];
+        string[] folders = [.. edits.Select(FolderOf).OfType<string>().Distinct()];
         var stats = await Task.WhenAll([.. folders.Select(folder => client.ExistsAsync(folder))]).ConfigureAwait(false);
         var planned = await Task.WhenAll([.. edits.Select(PlanAsync)]).ConfigureAwait(false);
         (ConfigEdit Edit, Operation Store)[] writes = [.. edits.Zip(planned).Where(write => write.Second is not null)!];
@@ -169,5 +169,11 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
     /// <summary>As in Kafka, only topics and brokers keep a znode that has neither settings nor children.</summary>
     private static bool IsDeletedIfEmpty(ConfigEdit edit) => edit.Entity.Split('/')[0] is not ("topics" or "brokers");
 
-    private static string FolderOf(ConfigEdit edit) => $"/config/{edit.Entity.Split('/')[0]}";
+    /// <summary>Returns the znode whose version rises when the edited one is deleted, or null if it never is.</summary>
+    private static string? FolderOf(ConfigEdit edit) => edit.Entity.Split('/')[0] switch
+    {
+        "brokers" => null,
+        "topics" => MetadataKey.Topics.Path,
+        var kind => $"/config/{kind}",
+    };
 }

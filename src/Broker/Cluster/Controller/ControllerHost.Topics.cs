@@ -10,10 +10,17 @@ namespace Reference.Broker.Cluster;
 /// <summary>Translates the requests that create, grow and delete topics.</summary>
 public sealed partial class ControllerHost
 {
+    private const int RegistrationPolls = 200, RegistrationPollMs = 10;
+
+    /// <summary>Reads from the ensemble which brokers are registered.</summary>
+    internal Func<Task<int[]>>? ReadRegistered { get; init; }
+
     /// <summary>Passes a CreateTopics request to the controller's state machine, which validates it. Returns the
     /// response for the client.</summary>
     public async Task<CreateTopicsResponse> CreateTopicsAsync(CreateTopicsRequest request)
     {
+        await HearOfNewBrokersAsync([.. request.Topics.SelectMany(t => t.Assignments).SelectMany(a => a.BrokerIds)])
+            .ConfigureAwait(false);
         var answer = (AnswerTopics)await Call(
             call => new CreateTopics(
                 call, [.. request.Topics.Select(NewTopic)], request.TimeoutMs, request.ValidateOnly),
@@ -21,6 +28,18 @@ public sealed partial class ControllerHost
         var topics = (await ActiveStateAsync().ConfigureAwait(false) ?? ControllerState.Initial).Topics;
         var asked = request.Topics.ToLookup(t => t.Name);
         return new() { Topics = [.. answer.Topics.Select(t => ResultOf(t, asked[t.Topic].First(), topics))] };
+    }
+
+    /// <summary>A client that has just started a broker can be faster than the controller's watch.</summary>
+    private async Task HearOfNewBrokersAsync(HashSet<int> named)
+    {
+        if (ReadRegistered is null || !await LacksOneAsync().ConfigureAwait(false)) return;
+        named.IntersectWith(await ReadRegistered().ConfigureAwait(false));
+        for (var poll = 0; poll < RegistrationPolls && await LacksOneAsync().ConfigureAwait(false); poll++)
+            await _clock.Delay(RegistrationPollMs, default).ConfigureAwait(false);
+
+        async Task<bool> LacksOneAsync() => named.Count > 0 && await ActiveStateAsync().ConfigureAwait(false) is { } s
+            && !named.All(id => s.Brokers.ContainsKey(new(id)));
     }
 
     private CreatableTopicResult ResultOf(

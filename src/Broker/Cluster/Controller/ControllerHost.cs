@@ -104,6 +104,11 @@ public sealed partial class ControllerHost
         if (current() is var defaults && defaults != _defaults) _core.Take(new DefaultsChanged(_defaults = defaults));
     });
 
+    internal void FollowRoster(Roster roster) => _core.Do(() =>
+    {
+        if (roster != _core.State.Roster) _core.Take(new RosterRead(roster));
+    });
+
     /// <summary>Stops the controller code. Clients that still wait for a response get the error
     /// NOT_CONTROLLER.</summary>
     public void Close() => _core.Close(() =>

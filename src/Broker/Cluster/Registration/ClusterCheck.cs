@@ -25,6 +25,9 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     /// <summary>The key that gives <see cref="Connect"/>.</summary>
     public string Key { get; init; } = "zookeeper.connect";
 
+    /// <summary>The broker's id, or −1 if it has none yet.</summary>
+    public int Broker { get; init; } = -1;
+
     /// <summary>The folders, each of which may be left from an earlier cluster with the same id.</summary>
     public IReadOnlyList<FolderSurvey> Surveys { get; init; } = [];
 
@@ -36,12 +39,15 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         var (served, founding) = await ReadClusterAsync(client).ConfigureAwait(false);
         var topics = await Task.WhenAll([.. Topics.Select(topic => client.ExistsAsync(MetadataKey.Topic(topic).Path))])
             .ConfigureAwait(false);
-        Obey(Rules.BeforeStart(Cluster, Topics.Count, served, topics.Count(stat => stat is not null)), served);
+        var deleted = (await MissedDeletionZnodes.ReadAsync(client, Broker).ConfigureAwait(false))
+            .ToLookup(deletion => deletion.Topic, deletion => deletion.Id);
+        var known = Topics.Where((topic, at) => topics[at] is not null || deleted.Contains(topic)).Count();
+        Obey(Rules.BeforeStart(Cluster, Topics.Count, served, known), served);
         if (founding is null) return;
         // A broker notes the founding in all its folders, so one that lacks the others' note has been added since.
         var notes = Surveys.Select(folder => FoundingFile.Matches(folder.Disk, founding)).ToList();
         foreach (var (folder, note) in Surveys.Zip(notes))
-            if (await IsLeftoverAsync(client, folder, notes.Contains(true) ? note ?? false : note)
+            if (await IsLeftoverAsync(client, folder, notes.Contains(true) ? note ?? false : note, deleted)
                 .ConfigureAwait(false))
                 throw new UserError($"{folder.Disk.Root} holds the partitions of an earlier cluster that also had the "
                     + $"id {served}: neither its file {FoundingFile.Name} nor the ids of its topics fit the ensemble "
@@ -74,14 +80,16 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         Obey(Rules.BeforeSession(Cluster, served, isAnotherZnode: founding != _founding), served);
     }
 
-    private static async Task<bool> IsLeftoverAsync(ZooKeeperClient client, FolderSurvey folder, bool? isSameFounding)
+    private static async Task<bool> IsLeftoverAsync(
+        ZooKeeperClient client, FolderSurvey folder, bool? isSameFounding, ILookup<string, TopicUuid> deleted)
     {
         if (isSameFounding == true) return false;
         var topics = folder.Partitions.DistinctBy(partition => partition.Topic).ToList();
         var stored = topics.ConvertAll(one => PartitionMetadata.Read(folder.Disk, $"{one}", NullLogger.Instance));
         var served = await Task.WhenAll(topics.ConvertAll(one => ReadTopicIdAsync(client, one.Topic)))
             .ConfigureAwait(false);
-        return Rules.IsLeftover(isSameFounding, [.. stored.Zip(served, AreSame)]);
+        return Rules.IsLeftover(isSameFounding,
+            [.. stored.Select((id, at) => deleted[topics[at].Topic].Contains(id) ? true : AreSame(id, served[at]))]);
 
         static bool? AreSame(TopicUuid stored, TopicUuid served) => stored == TopicUuid.None || served == TopicUuid.None
             ? null

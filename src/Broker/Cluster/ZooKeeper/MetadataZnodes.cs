@@ -267,7 +267,7 @@ public sealed partial class MetadataZnodes(
         return (operations.ToImmutable(), index.ToImmutable());
     }
 
-    /// <summary>Creates the missing parents of the znodes that will store partitions' states. Many go into one
+    /// <summary>Creates the missing parents of partitions' states and of missed deletions. Many go into one
     /// transaction, and are created one by one only if some of them exist.</summary>
     /// <param name="client">The client.</param>
     /// <param name="write">The operations that may need parents.</param>
@@ -275,7 +275,8 @@ public sealed partial class MetadataZnodes(
     private static async ValueTask MakeParents(ZooKeeperClient client, ImmutableArray<MetadataOperation> write,
         List<Task> parents)
     {
-        string[] folders = [.. write.OfType<CreateEntry>().Where(create => create.Key.Kind == MetadataKind.Partition)
+        string[] folders = [.. write.OfType<CreateEntry>()
+            .Where(create => create.Key.Kind is MetadataKind.Partition or MetadataKind.MissedDeletion)
             .Select(create => ParentOf(create.Key.Path))];
         parents.AddRange(folders.Select(ParentOf).Distinct().Select(Make));
         if (folders.Length >= FoldersWorthTransaction)

@@ -29,4 +29,18 @@ internal static class Registrations
 
         return all;
     }
+
+    /// <summary>Returns no ids if the ensemble fails.</summary>
+    public static async Task<int[]> TryReadLatestIdsAsync(ZooKeeperClient client)
+    {
+        try
+        {
+            await client.SyncAsync().ConfigureAwait(false);
+            return [.. (await ReadAsync(client, except: BrokerId.None).ConfigureAwait(false)).Select(one => one.Id)];
+        }
+        catch (ZooKeeperException)
+        {
+            return [];
+        }
+    }
 }

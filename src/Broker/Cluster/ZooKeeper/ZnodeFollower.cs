@@ -45,7 +45,8 @@ internal sealed class ZnodeFollower(string task, IClock clock, ILogger log) : IS
 
     public void OnExpired() => OnDisconnected();
 
-    private void WakeUp() => _wakeUps.Post(true);
+    /// <summary>Asks for another read. Call it only after <see cref="FirstRead"/>.</summary>
+    public void WakeUp() => _wakeUps.Post(true);
 
     private async Task<bool> TryAsync(Read read, Action<WatchedEvent> watcher)
     {

@@ -87,7 +87,7 @@ public static partial class ZnodeJson
             {
                 MetadataKind.ControllerEpoch =>
                     new ControllerEpochZnode(int.Parse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture)),
-                MetadataKind.Deletion => EmptyEntry.Instance,
+                MetadataKind.Deletion or MetadataKind.MissedDeletion => EmptyEntry.Instance,
                 MetadataKind.ProducerIds when bytes.IsEmpty => ReservedIds.None,
                 _ => ReadJson(key, bytes, version),
             };
@@ -232,14 +232,14 @@ public static partial class ZnodeJson
         if (!state.LastKnown.IsEmpty) WriteBrokers(w, "last_known_elr", state.LastKnown);
     }
 
-    private static void WriteBrokers(Utf8JsonWriter w, string name, IEnumerable<BrokerId> brokers)
+    internal static void WriteBrokers(Utf8JsonWriter w, string name, IEnumerable<BrokerId> brokers)
     {
         w.WriteStartArray(name);
         foreach (var broker in brokers) w.WriteNumberValue(broker.Value);
         w.WriteEndArray();
     }
 
-    private static BrokerId[] Brokers(JsonElement array)
+    internal static BrokerId[] Brokers(JsonElement array)
     {
         var brokers = new BrokerId[array.GetArrayLength()];
         for (var at = 0; at < brokers.Length; at++) brokers[at] = new(array[at].GetInt32());

@@ -43,8 +43,6 @@ internal static class KafkaDepartures
         new("CTRL-TOPIC-6", "spelling", d => d is { Api: "CreateTopics", Field: "Topics.Configs.Value" }
             && d.Sent($"Value={d.Theirs}}}")
             || d is { Api: "DescribeConfigs", Ours: "delete,delete", Theirs: "delete" }),
-        new("CTRL-TOPIC-2", "absent brokers", d => d is { Ours: NoError, Theirs: "INVALID_REPLICA_ASSIGNMENT" }
-            && d.Our.Shows("CreateTopics", $"[{MessageView.MadeUpId}]")),
     ];
 
     private static Departure[] OfTransactions() =>

@@ -172,20 +172,19 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-6"), Trait("Rule", "CTRL-MOVE-8")]
-    public void A_topic_deletion_waits_for_a_reassignment_but_not_for_the_dead_broker_that_it_removes()
+    public void A_topic_deletion_waits_neither_for_a_reassignment_nor_for_the_dead_broker_that_it_removes()
     {
         var cluster = WithTopic(2, 3);
+        cluster.Take(cluster.Active, forController: true, new RosterRead(new([.. cluster.Nodes.Keys], [])));
         cluster.Lose(2);
         cluster.Move(3, 4);
         var grown = cluster.Call(c => new CreatePartitions(c, [new("t", 2, [])], 1000, false));
         cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
         cluster.Run();
         Assert.Equal(ErrorCode.ReassignmentInProgress, ((AnswerTopics)cluster.Answers[grown]).Topics[0].Error);
-        Assert.Contains(T0, cluster.Nodes[new(3)].Replicas.Keys);
-
-        cluster.SetIsr(3, 4);
-
+        Assert.Empty(cluster.Nodes[new(4)].Replicas);
         Assert.Empty(cluster.Store.List(MetadataKey.Topics));
+        Assert.Equal(2, Assert.Single(cluster.Store.Entries.Keys, k => k.Kind == MetadataKind.MissedDeletion).Number);
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-7")]

@@ -175,11 +175,13 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-2")]
-    public void A_topic_deletion_waits_until_a_dead_broker_with_a_replica_returns()
+    public void A_topic_deletion_waits_until_a_dead_legacy_broker_with_a_replica_returns()
     {
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", 1, 3));
         var absent = cluster.Nodes.Keys.First(id => id != cluster.Active.Id);
+        var roster = Roster.Empty.SeenBy(cluster.Active.Id, [.. cluster.Nodes.Keys], ofKafka: []);
+        cluster.Take(cluster.Active, forController: true, new RosterRead(roster));
         cluster.Kill(absent);
         cluster.EndSession(absent);
         cluster.Run();

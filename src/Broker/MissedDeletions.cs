@@ -1,0 +1,49 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Broker.Partitions;
+using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
+using Reference.Wire.Messages;
+
+namespace Reference.Broker;
+
+/// <summary>Deletes the logs of topics that were deleted while the controller couldn't reach this broker.</summary>
+[Rule("CTRL-DELETE-5")]
+internal sealed class MissedDeletions(BrokerCluster cluster, ReplicaOrders replicas, IClock clock, ILogger log)
+{
+    private const string Purpose = "look for topics that were deleted without it";
+
+    /// <summary>Returns when the deletions so far are done, and follows later ones from then on.</summary>
+    public Task StartAsync(EnsembleSession session, CancellationToken closing)
+    {
+        var follower = new ZnodeFollower(Purpose, clock, log);
+        cluster.Background.Run(follower.RunAsync(session, CarryOutAsync, closing));
+        return follower.FirstRead;
+    }
+
+    /// <summary>A command for a topic's successor can overtake the watch, and must not find the old log.</summary>
+    public async Task CatchUpBeforeAsync(LeaderAndIsrRequest request)
+    {
+        if (!await replicas.MeetsOtherTopicIdAsync(request).ConfigureAwait(false)) return;
+        try
+        {
+            await cluster.ReadLatest(client => CarryOutAsync(client, watcher: null)).ConfigureAwait(false);
+        }
+        catch (ZooKeeperException e)
+        {
+            cluster.Troubles.Report(Purpose, e);      // The log is then set aside (LOG-ID-1).
+        }
+        await Task.Yield();     // The command must not run on the client's thread.
+    }
+
+    private async Task<bool> CarryOutAsync(ZooKeeperClient client, Action<WatchedEvent>? watcher)
+    {
+        var missed = await MissedDeletionZnodes.ReadAsync(client, cluster.Self.Value, watcher).ConfigureAwait(false);
+        if (missed is []) return true;
+        await Task.Yield();     // The client's thread must not wait for the disk.
+        await replicas.DeleteAsync(missed).ConfigureAwait(false);
+        await missed.InChunksAsync(one => MissedDeletionZnodes.TryRemoveAsync(client, one.KeyFor(cluster.Self)))
+            .ConfigureAwait(false);
+        return true;
+    }
+}
