@@ -7,6 +7,12 @@ namespace Reference.Broker.Partitions;
 /// <summary>A log's periodic maintenance: retention, compaction and flushes.</summary>
 public sealed partial class HostedPartition
 {
+    /// <summary>Kafka 4's default of <c>message.timestamp.after.max.ms</c>.</summary>
+    private const long FarAheadMs = 3_600_000;
+
+    private const long BetweenTimestampWarningsMs = 86_400_000;
+
+    private long _nextTimestampWarningMs;
     private bool _hasFlushDeadline, _looksForSuccessor;
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
 
@@ -41,13 +47,32 @@ public sealed partial class HostedPartition
     [Rule("LOG-RETAIN-1")]
     public void ApplyRetention()
     {
-        if (IsParked || State.Lead is null || !log.Settings.Deletes) return;
+        if (IsParked || State.Lead is null) return;
+        var segments = log.Shapes;
+        foreach (var segment in segments) WarnIfFarAhead(segment.MaxTimestampMs);
+        if (!log.Settings.Deletes) return;
         var (before, settings) = (State.Log.Start, log.Settings);
-        var start = Retention.StartAfter(log.Shapes, before, new(settings.RetentionMs, settings.RetentionBytes),
+        var start = Retention.StartAfter(segments, before, new(settings.RetentionMs, settings.RetentionBytes),
             host.Clock.WallMs, host.Replica.DeletableUpTo(State));
         if (start == before) return;
         MoveStart(start);
         host.LogInfo($"{id}: retention deleted the records with offsets {before} to {start - 1}");
+    }
+
+    [Rule("LOG-RETAIN-3")]
+    private void WarnIfFarAhead(long timestampMs)
+    {
+        var (nowMs, settings) = (host.Clock.WallMs, log.Settings);
+        if (timestampMs <= nowMs + FarAheadMs || nowMs < _nextTimestampWarningMs) return;
+        var stopped = settings is { Deletes: true, RetentionMs: >= 0 } ? "retention.ms deletes"
+            : settings is { Compacts: true, Compaction.MinLagMs: > 0 } ? "min.compaction.lag.ms lets compaction clean"
+            : null;
+        if (stopped is null) return;
+        _nextTimestampWarningMs = nowMs + BetweenTimestampWarningsMs;
+        host.LogWarning($"{id}: a record has the timestamp {timestampMs}, but it is only {nowMs} ms after 1970. Until "
+            + $"then, {stopped} neither its segment nor any later one. Check the producers' clocks and units, and set "
+            + $"message.timestamp.after.max.ms={FarAheadMs} to refuse such records. To free the disk, "
+            + (settings.Deletes ? "use delete-records or retention.bytes" : "set min.compaction.lag.ms=0"));
     }
 
     /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>

@@ -64,6 +64,7 @@ public sealed partial class HostedPartition
         RecordBatch.SetOffsetAndEpoch(batch, e.Batch.BaseOffset, e.Batch.Epoch.Value);
         LastAppendTimeMs = log.Settings.LogAppendTime ? host.Clock.WallMs : -1;
         if (log.Settings.LogAppendTime) RecordBatch.StampAppendTime(batch, LastAppendTimeMs);
+        WarnIfFarAhead(new RecordBatch(batch).MaxTimestamp);
         var records = e.Batch.LastOffset - e.Batch.BaseOffset + 1;
         _traffic.BytesIn += batch.Length;
         _traffic.RecordsIn += records;
