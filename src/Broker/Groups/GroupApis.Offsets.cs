@@ -18,8 +18,8 @@ public sealed partial class GroupApis
             (t, p) => new SentOffset(new(t.Name, p.Index), p.Offset, p.LeaderEpoch, p.Metadata, t.TopicId));
         var refused = new Dictionary<TopicPartition, ErrorCode>();
         var answer = await Ask(r.GroupId, (token, now) => new CommitRequested(
-            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, Accepted(sent, refused, now), now))
-            .ConfigureAwait(false);
+            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId,
+            Accepted(sent, refused, now, r.RetentionTimeMs), now)).ConfigureAwait(false);
         return ConsumerZnodes.Answer(r, p => ErrorOf(refused.GetValueOrDefault(p), (ErrorCode)answer.Error));
     }
 
@@ -111,7 +111,7 @@ public sealed partial class GroupApis
     /// <summary>Runs on the coordinators' event loop. Otherwise a topic's deletion could pass between this check and
     /// the commit.</summary>
     private ImmutableSortedDictionary<TopicPartition, CommittedOffset> Accepted(
-        IEnumerable<SentOffset> sent, Dictionary<TopicPartition, ErrorCode> refused, long nowMs)
+        IEnumerable<SentOffset> sent, Dictionary<TopicPartition, ErrorCode> refused, long nowMs, long retentionMs = -1)
     {
         var offsets = ImmutableSortedDictionary.CreateBuilder<TopicPartition, CommittedOffset>();
         foreach (var (partition, offset, leaderEpoch, metadata, topicId) in sent)
@@ -121,8 +121,11 @@ public sealed partial class GroupApis
             else if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
             else if ((metadata?.Length ?? 0) > settings.OffsetMetadataMaxBytes)
                 refused[partition] = ErrorCode.OffsetMetadataTooLarge;
-            else offsets[partition] =
-                new(offset, leaderEpoch, metadata ?? "", nowMs) { TopicId = _watch.IdOf(partition.Topic) };
+            else offsets[partition] = new(offset, leaderEpoch, metadata ?? "", nowMs)
+            {
+                TopicId = _watch.IdOf(partition.Topic),
+                ExpiresMs = retentionMs < 0 ? null : nowMs + Math.Min(retentionMs, long.MaxValue - nowMs),
+            };
         }
         return offsets.ToImmutable();
     }

@@ -60,8 +60,8 @@ public partial class Coordinator
         if (group is not null) next = next.With(group = group with { Offsets = group.Offsets.RemoveRange(partitions) });
         if (group is { Deleting: true }) return new(next, []);
 
-        var isLast = group is { IsUnused: true, Offsets.IsEmpty: true } && !s.IsAppending(name);
-        return Expire(next, name, partitions, isLast);
+        // The group stays until the next check of retention, so that a script can delete it after its topics.
+        return Expire(next, name, partitions, isLast: false);
     }
 
     /// <summary>Handles OffsetDelete. Offsets of topics to which a member is subscribed aren't deleted.</summary>

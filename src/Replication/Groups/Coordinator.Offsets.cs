@@ -86,8 +86,9 @@ public partial class Coordinator
         Append(s, new StoreExpiry(group, offsets) { KeepsGroup = !isLast },
             [.. TombstonesOf(group, offsets), .. isLast ? (GroupRecord[])[new GenerationRecord(group, null)] : []]);
 
-    private bool IsExpired(Group group, CommittedOffset offset, long nowMs) =>
-        nowMs - Math.Max(offset.CommittedMs, group.Kind.UnusedSinceMs(group)) >= settings.OffsetsRetentionMs;
+    private bool IsExpired(Group group, CommittedOffset offset, long nowMs) => offset.ExpiresMs is { } chosen
+        ? nowMs >= chosen
+        : nowMs - Math.Max(offset.CommittedMs, group.Kind.UnusedSinceMs(group)) >= settings.OffsetsRetentionMs;
 
     private static IEnumerable<GroupRecord> TombstonesOf(string group, IEnumerable<TopicPartition> partitions) =>
         partitions.Select(p => new OffsetRecord(group, p, null));
@@ -96,7 +97,7 @@ public partial class Coordinator
     {
         var next = group with { Offsets = group.Offsets.RemoveRange(p.Offsets) };
         var isGone = next is { IsUnused: true, Offsets.IsEmpty: true }
-            && !s.IsAppending(group.Name) && (!p.KeepsGroup || group is { Generation: 0, ProtocolType: null });
+            && !s.IsAppending(group.Name) && !p.KeepsGroup;
         return new(isGone ? s with { Groups = s.Groups.Remove(group.Name) } : s.With(next), []);
     }
 

@@ -55,6 +55,9 @@ public sealed partial record CommittedOffset(long Offset, int LeaderEpoch, strin
 {
     /// <summary>The topic for which the offset was committed, or null if the coordinator didn't know its id.</summary>
     public TopicId? TopicId { get; init; }
+
+    /// <summary>When the offset expires, if the client has chosen its retention (OffsetCommit 2 to 4).</summary>
+    public long? ExpiresMs { get; init; }
 }
 
 /// <summary>Distinguishes a topic from a deleted topic with the same name.</summary>

@@ -40,12 +40,13 @@ public static class OffsetsRecords
     /// <summary>Returns the bytes of a record's value, or null if the record deletes an offset or a group.</summary>
     public static byte[]? ValueOf(GroupRecord record) => record switch
     {
-        OffsetRecord { Value: { } o } => Write(OffsetValue.Layout, ValueVersion, new()
+        OffsetRecord { Value: { } o } => Write(OffsetValue.Layout, VersionOf(o), new()
         {
             Offset = o.Offset,
             LeaderEpoch = o.LeaderEpoch,
             Metadata = o.Metadata,
             CommitTimestamp = o.CommittedMs,
+            ExpireTimestamp = o.ExpiresMs ?? -1,
         }),
         GenerationRecord { Value: { } g } => Write(GroupValue.Layout, ValueVersion, new()
         {
@@ -124,6 +125,9 @@ public static class OffsetsRecords
                 return new OffsetRecord(offsetKey.Group, new(offsetKey.Topic, offsetKey.Partition),
                     Read(OffsetValue.Layout, value) is { } o
                         ? new(o.Offset, o.LeaderEpoch, o.Metadata, o.CommitTimestamp)
+                        {
+                            ExpiresMs = o.ExpireTimestamp == -1 ? null : o.ExpireTimestamp,
+                        }
                         : null);
             case GroupKeyVersion:
                 var group = GroupKey.Layout.For(version, flexible: false).Read(ref reader);
@@ -134,6 +138,9 @@ public static class OffsetsRecords
                     : throw new MalformedRequestException(UnknownKey(version));
         }
     }
+
+    /// <summary>Only version 1 has the time of expiry.</summary>
+    private static short VersionOf(CommittedOffset offset) => offset.ExpiresMs is null ? ValueVersion : (short)1;
 
     private static void Read(RecordBatch batch, ImmutableArray<GroupRecord>.Builder to, Action<long, string> onSkipped,
         Action<long, string> onMalformed)

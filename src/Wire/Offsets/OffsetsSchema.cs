@@ -19,8 +19,8 @@ public sealed class OffsetKey
     };
 }
 
-/// <summary>An offset that a group has committed for one partition. Brokers write version 3 of this format, and can
-/// read versions 0 to 4.</summary>
+/// <summary>An offset that a group has committed for one partition. Brokers write version 3 of this format, or 1 for
+/// a time of expiry, and can read versions 0 to 4.</summary>
 public sealed class OffsetValue
 {
     public long Offset;

@@ -72,6 +72,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(9, typeof(ControllerSettings), "ReplacesIdleLeaders")]
 [AddedInFormat(10, typeof(OffsetsRequested), nameof(OffsetsRequested.Member))]
 [AddedInFormat(11, typeof(ConsumerHeartbeatReceived), nameof(ConsumerHeartbeatReceived.RegexError))]
+[AddedInFormat(12, typeof(CommittedOffset), nameof(CommittedOffset.ExpiresMs))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

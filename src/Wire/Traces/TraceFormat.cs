@@ -39,7 +39,7 @@ internal static class TraceFormat
         "broadcast" => format >= 11,
         "service" => format >= 6,
         "replica" => format >= 5,
-        "coordinator" => format >= 11,
+        "coordinator" => format >= 12,
         "controller" => format >= 12,
         "registrar" => format >= 4,
         _ => true,

@@ -58,6 +58,19 @@ public sealed class DeletedTopics : IAsyncLifetime
         Assert.Equal(new() { [Deleted] = 1, [Kept] = 7 }, await Admin.CommittedOffsetsAsync("g"));
     }
 
+    [Fact, Trait("Rule", "GROUP-TOPIC-1")]
+    public async Task DeleteGroups_finds_a_group_whose_topics_were_just_deleted()
+    {
+        await Admin.DeleteTopicsAsync(Deleted.Topic, Kept.Topic);
+        // This commit follows the offsets' tombstones in the coordinator's log.
+        await Admin.CommitOffsetsAsync("h",
+            new Dictionary<TopicPartition, long> { [new("__consumer_offsets", 0)] = 0 });
+
+        var deleted = await (await _client.ConnectionTo(2)).Send(Apis.DeleteGroups, new() { Groups = ["g"] });
+
+        Assert.Equal(ErrorCode.None, deleted.Results[0].Error);
+    }
+
     [Theory, Trait("Rule", "GROUP-TOPIC-2"), Trait("Tier", "Full")]
     [InlineData(true)]
     [InlineData(false)]

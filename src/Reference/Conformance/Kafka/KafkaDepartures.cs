@@ -92,7 +92,7 @@ internal static class KafkaDepartures
             d is { Ours: "GROUP_ID_NOT_FOUND" or "Dead", Theirs: NoError or "Empty" }
                 or { Api: "ListGroups", Ours: "null" }
                 or { Ours: "ILLEGAL_GENERATION", Theirs: "UNKNOWN_MEMBER_ID" }
-            && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE") || d.Follows("DeleteTopics")
+            && (d.Follows("TxnOffsetCommit") || d.Follows("OffsetCommit", "TOO_LARGE")
                 || d.Follows("JoinGroup", "INCONSISTENT_GROUP_PROTOCOL"))),
         new("GROUP-COMMIT-2", "empty groups", d => d.Follows("OffsetCommit", "GenerationId=-1", "TOO_LARGE")
             && (d.Their.Shows("DescribeGroups", "State=Dead") || d.Their.Shows("DescribeGroups", "GROUP_ID_NOT_FOUND")

@@ -69,12 +69,15 @@ public class CoordinatorForgettingTests
     [Theory, Trait("Rule", "GROUP-TOPIC-1")]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_group_is_deleted_with_its_last_offset_unless_it_has_members(bool hasMembers)
+    public void A_group_whose_topics_are_deleted_goes_with_the_next_expiry_unless_it_has_members(bool hasMembers)
     {
         var g = hasMembers ? SmallGroup.Stable("a") : SmallGroup.Active();
         g.Commit(hasMembers ? "a" : "", hasMembers ? 1 : -1, 5);
         g.Commit();
         g.Take(Deletion);
+        g.Commit();
+        Assert.True(g.State.Groups.ContainsKey(SmallGroup.Name));
+        g.Take(new ExpiryDue(0));
         g.Commit();
         Assert.Equal(hasMembers, g.State.Groups.ContainsKey(SmallGroup.Name));
         g.Lead(2);
