@@ -57,6 +57,9 @@ public sealed partial class EnsembleLoop : IReplicatedService
 
     long? IReplicatedService.WallMsOf(Payload transaction) => TransactionOf(transaction).Header.WallMs;
 
+    bool IReplicatedService.HasUserData(IEnumerable<(Zxid Zxid, Payload Txn)> undelivered) =>
+        _userData.IsIn(_service.State, undelivered.Select(entry => (entry.Zxid.Value, TransactionOf(entry.Txn))));
+
     void IReplicatedService.Take(object input) => Take((Service.Input)input);
 
     void IReplicatedService.Receive(NodeId from, object message) =>

@@ -26,6 +26,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     private readonly TraceWriter? _trace;
     private readonly ILogger _logger;
     private readonly Core<Service.ServerState, Service.Input, Service.Effect> _service;
+    private readonly Origins.UserData _userData;
     private ClientPort _clients = null!;
     private Published _published;
 
@@ -33,6 +34,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         IStepObserver<NodeState, Input, Effect>? observer, ILogger logger)
     {
         (_settings, _clock, _trace, _logger) = (settings, clock, trace, logger);
+        _userData = new(settings.IsStartupZnode);
         _startedMs = clock.NowMs;
         Broadcast = new(this, settings, recovered, clock, trace, observer, logger);
         var serverSettings = settings.OfService;

@@ -105,6 +105,7 @@ internal sealed class ControllerNode : IAsyncDisposable
         MinSessionTimeout = 1,
         MaxSessionTimeout = int.MaxValue,
         MaxClientCnxns = 0,
+        IsStartupZnode = StartupZnodes.Contains,
         // The controller listener replaces ZooKeeper's client port and quorum port.
         IsBehindController = true,
         ClientAddress = new(IPAddress.Any, 0),

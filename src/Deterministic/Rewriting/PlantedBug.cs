@@ -35,6 +35,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     [
         LeftOut("leftover-folder", "A server with the folder of an earlier ensemble is let in.",
             "Ensemble.Origins.OriginCheck", "Refuses", "AreOfTwoEnsembles"),
+        LeftOut("guessed-folder", "Of two servers that have run alone, the one with the data may give way.",
+            "Ensemble.Origins.OriginCheck", "get_Misplaced", "get_HasUserData"),
         LeftOut("open-controller", "A controller without an authorizer admits every client that logs in.",
             "Broker.Nodes.ControllerAccess", "MoveNext", "get_FollowsBrokers"),
         LeftOut("only-the-seed", "A broker knows only the controllers that its file lists.",

@@ -167,6 +167,7 @@ internal sealed class ClusterRun
 
     private async Task RunAsync()
     {
+        if (Plan.Mix is { BeginsAlone: true }) await Operator.JoinStandaloneServersAsync();
         if (Plan.Faults.Any(f => f.Procedure is Procedure.MountEarlierFolder or Procedure.GrowOntoEarlierFolder))
             await Operator.RunEarlierClusterAsync();
         await Operator.FoundAsync();

@@ -83,14 +83,14 @@ internal sealed partial class HostOperator
         await UndoAsync(server, () => { });
     }
 
-    private async Task MountEarlierFolderAsync(Server server)
+    private async Task MountEarlierFolderAsync(Server server, bool mayAsk = false)
     {
         Dictionary<string, byte[]> own = [];
         await ExpectRefusalAsync(server, "mounts its folder of the earlier cluster", new(), () =>
         {
             (own, server.Voters, server.IsRetired) = (server.Disk.Copy(), All, false);
             server.Disk.Restore(_earlierFolders[server]);
-        });
+        }, mayAsk);
         ExpectLogsOf(server, _earlierFolders[server]);
         await UndoAsync(server, () => server.Disk.Restore(own));
     }
@@ -109,7 +109,7 @@ internal sealed partial class HostOperator
         await ShrinkAsync(servers[0]);
         var edited = EditAsync(servers[..^1], All);
         await PauseAsync();
-        await MountEarlierFolderAsync(servers[^1]);
+        await MountEarlierFolderAsync(servers[^1], mayAsk: true);
         await edited;
         await AwaitVotersAsync(All);
     }
@@ -124,13 +124,16 @@ internal sealed partial class HostOperator
         await UndoAsync(server, server.EmptyDisk);
     }
 
-    private async Task ExpectRefusalAsync(Server server, string what, Mistake mistake, Action change)
+    /// <param name="mayAsk">Whether the servers may wait instead, and ask the operator to choose.</param>
+    private async Task ExpectRefusalAsync(
+        Server server, string what, Mistake mistake, Action change, bool mayAsk = false)
     {
         var earlierLines = run.Logged.Count;
         await MakeAsync(server, what, mistake, change);
-        await UntilAsync(() => mistake.Refusal is not null || server.IsReady, $"{server.Name} reports no mistake");
-        if (mistake.Refusal is not { } advice) Report($"{server.Name} serves after the operator {what}");
-        else if (!advice.Contains(server.Disk.Root, StringComparison.Ordinal))
+        await UntilAsync(() => mistake.Refusal is not null || server.IsReady || (mayAsk && AsksToChoose(earlierLines)),
+            $"{server.Name} reports no mistake");
+        if (server.IsReady) Report($"{server.Name} serves after the operator {what}");
+        if (mistake.Refusal is { } advice && !advice.Contains(server.Disk.Root, StringComparison.Ordinal))
             Report($"{server.Name} gives advice that names no folder: {advice}");
         if (run.Logged.Skip(earlierLines).FirstOrDefault(line => Destructive().IsMatch(line.Text)) is { } harmful)
             Report($"{Plan.NameOf(harmful.Machine)} gives advice that destroys data: {harmful.Text}");

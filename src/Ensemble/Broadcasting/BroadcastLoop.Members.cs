@@ -11,6 +11,7 @@ namespace Reference.Ensemble.Broadcasting;
 /// the client port and the config files.</summary>
 internal sealed partial class BroadcastLoop
 {
+    private readonly Reconfigurer _reconfigurer;
     private readonly Core<ReconfigState, ReconfigInput, ReconfigEffect> _reconfig;
     private (MemberConfig?, bool, object, Phase, bool, bool, bool, bool, object, object, object, int) _reported;
     private ImmutableSortedDictionary<NodeId, MemberConfig> _files =

@@ -11,8 +11,6 @@ namespace Reference.Ensemble.Broadcasting;
 /// from ZAB.</summary>
 internal sealed partial class BroadcastLoop
 {
-    private const int MaxProbeMs = 2000;
-
     private volatile Origin _origin;
     private ImmutableSortedDictionary<NodeId, Origin?> _origins = ImmutableSortedDictionary<NodeId, Origin?>.Empty;
     private ImmutableSortedDictionary<NodeId, OtherEnsemble> _foreign =
@@ -21,11 +19,6 @@ internal sealed partial class BroadcastLoop
 
     /// <summary>The peers to disconnect after the current input, because ZAB takes one step at a time.</summary>
     private readonly Queue<NodeId> _foreignLinks = [];
-
-    /// <summary>The inputs that are held back from ZAB while a sole voter probes the peers in its config
-    /// file.</summary>
-    private List<Item>? _deferred;
-    private ImmutableSortedSet<NodeId> _unprobed = [];
 
     /// <summary>Any thread can read it.</summary>
     public Origin Origin => _origin;
@@ -45,7 +38,11 @@ internal sealed partial class BroadcastLoop
         IsStored: (id?.Value, id?.Epoch, id?.IsCommitted)
             == (_storedId?.Value, _storedId?.Epoch, _storedId?.IsCommitted),
         HasEnteredEpoch: State.Durable.CurrentEpoch > 0, HasData: State.LastZxid != Zxid.Zero,
-        HasQuorum: _isActive && !IsAlone, first);
+        HasQuorum: _isActive && Rules.MembersOf(State).Voters.Count > 1, first);
+
+    /// <summary>At its start, the service has only the snapshot, because ZAB delivers the log under a leader.</summary>
+    private bool HasUserDataOnDisk() => _service.HasUserData(
+        State.Durable.History.Entries.Where(e => e.Zxid > _service.Applied).Select(e => (e.Zxid, e.Txn)));
 
     private bool IsAlone => Rules.MembersOf(State).HasQuorum([Self]);
 
@@ -66,7 +63,9 @@ internal sealed partial class BroadcastLoop
         if (id != known) Storage.Add(id!);
         if (id is { IsCommitted: true } && known is not { IsCommitted: true })
             _logger.LogInformation("the ensemble has the id {Id}", id.Name);
-        if (OriginOf(id, _origin.First) is var origin && origin == _origin) return;
+        var hasUserData = (_origin.HasUserData && !_isActive) || _service.HasUserData([]);
+        var origin = OriginOf(id, _origin.First) with { HasUserData = hasUserData };
+        if (origin == _origin) return;
         _origin = origin;
         foreach (var link in _links.Values) link.Send(origin);
         foreach (var peer in _origins.Keys) CloseIfForeign(peer);
@@ -109,40 +108,5 @@ internal sealed partial class BroadcastLoop
             ? m with { Members = members with { Founders = Rules.Configured.Founders } }
             : m;
 
-    /// <summary>A sole voter could serve the wrong data without any peer noticing, so it first probes the other voters
-    /// in its config file.</summary>
-    [Rule("ZAB-ID-3")]
-    private void BeginProbe()
-    {
-        if (!IsAlone || Rules.MembersOf(State).IsRequested) return;
-        _unprobed = Rules.Configured.Voters.Remove(Self);
-        if (_unprobed.IsEmpty) return;
-        _deferred = [];
-        _alarms.Set(new ProbeOverdue(), MaxProbeMs);
-    }
-
-    private void OnProbed(NodeId peer, OtherEnsemble? other) => (_unprobed, _foreign) =
-        (_unprobed.Remove(peer), other is null ? _foreign.Remove(peer) : _foreign.SetItem(peer, other));
-
-    /// <summary>Returns whether an item has to wait for the end of the probe.</summary>
-    private bool Defers(Item item)
-    {
-        if (_deferred is null || (item.Link is null && item.Event is not Input)) return false;
-        if (item.Event is LinkOpened) OnProbed(item.Link!.Peer, null);
-        if (item.Event is Notification) _deferred.RemoveAll(old => old.Link == item.Link && old.Event is Notification);
-        _deferred.Add(item);
-        return true;
-    }
-
-    private void EndProbeIfDone()
-    {
-        if (_deferred is not { } items || !_unprobed.IsEmpty || _foreign.Values.Any(other => other.Prevails)) return;
-        ReportZab();        // The server may have to stop.
-        _deferred = null;
-        items.ForEach(Handle);
-    }
-
     private sealed record CallFailed(NodeId Peer, OtherEnsemble? Other);
-
-    private sealed record ProbeOverdue;
 }

@@ -39,7 +39,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush) { ExtraItems = 4 };
         _alarms = new(clock, PostAlarm);
         var (durable, reconfigurer) = (recovered.Durable, RulesFor(settings, recovered.Durable));
-        Rules = reconfigurer.Zab;
+        (_reconfigurer, Rules) = (reconfigurer, reconfigurer.Zab);
         _reconfig = new(reconfigurer.Initial, reconfigurer.Take, []);
         AllowsChanges = CanChangeMembers(settings, durable);
         _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(Rules.Settings, durable, observer));
@@ -63,6 +63,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     public Task RunAsync()
     {
         BeginProbe();
+        _origin = _origin with { HasUserData = HasUserDataOnDisk() };
         _loop.Inbox.Post(new(null, new Started()));
         if (CommitNote is not null) _loop.Inbox.Post(new(null, new CommitRecalled(CommitNote.Zxid)));
         return _loop.RunAsync();
@@ -189,7 +190,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
                 OnProbed(call.Peer, _links.ContainsKey(call.Peer) ? null : call.Other);
                 break;
             case ProbeOverdue:
-                _unprobed = [];
+                OnProbeOverdue();
                 break;
             case SnapshotWritten written:
                 OnSnapshotWritten(written);
@@ -249,6 +250,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     private void Flush()
     {
         EndProbeIfDone();
+        if (!_origin.HasUserData && _service.HasUserData([])) AgreeOnId();
         // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
         if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
         if (AllowsChanges) ReportZab();

@@ -15,8 +15,8 @@ internal interface IReplicatedService
     /// <summary>Applies the next committed transaction. An empty one is ZAB's own, and changes nothing.</summary>
     void Deliver(Zxid zxid, Payload transaction);
 
-    /// <summary>Returns the state as it is at this call. Another thread reads the parts while the loop goes on. Each
-    /// part must fit into a frame.</summary>
+    /// <summary>Returns the state as it is at this call. Another thread reads the parts while the loop goes
+    /// on.</summary>
     IEnumerable<ReadOnlyMemory<byte>> Snapshot();
 
     /// <summary>Replaces the state with the leader's snapshot.</summary>
@@ -33,6 +33,10 @@ internal interface IReplicatedService
 
     /// <summary>Returns when the leader made a transaction, if transactions say so.</summary>
     long? WallMsOf(Payload transaction) => null;
+
+    /// <summary>Returns whether the state may hold something that clients have stored, once these transactions are
+    /// applied too.</summary>
+    bool HasUserData(IEnumerable<(Zxid Zxid, Payload Txn)> undelivered) => Applied != Zxid.Zero || undelivered.Any();
 
     /// <summary>Handles an input from <see cref="BroadcastLoop.Add"/> or <see cref="InputFor"/>.</summary>
     void Take(object input);

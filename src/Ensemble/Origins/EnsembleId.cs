@@ -5,8 +5,8 @@ namespace Reference.Ensemble.Origins;
 
 /// <summary>Uniquely identifies an ensemble, even among those with the same servers, addresses and zxids.</summary>
 /// <param name="Value">The random number that a leader has drawn.</param>
-/// <param name="SinceMs">The earliest wall time at which that leader knew the ensemble to exist. It only decides which
-/// server an error message blames, and which of two sole voters stops.</param>
+/// <param name="SinceMs">The earliest wall time at which that leader knew the ensemble to exist. Only error
+/// messages use it.</param>
 /// <param name="Epoch">The epoch whose leader has proposed the id to this server.</param>
 internal sealed record EnsembleId(ulong Value, long SinceMs, int Epoch)
 {

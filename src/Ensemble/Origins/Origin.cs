@@ -15,7 +15,15 @@ namespace Reference.Ensemble.Origins;
 internal sealed record Origin(
     EnsembleId? Id, bool IsStored, bool HasEnteredEpoch, bool HasData, bool HasQuorum, (Zxid Zxid, long WallMs) First)
 {
-    private const int Fields = 7;
+    private const int RequiredFields = 7;
+
+    /// <summary>Whether clients may have stored something, beyond opening sessions. An older release doesn't say, so
+    /// any of its transactions counts.</summary>
+    public bool HasUserData { get; init; } = HasData;
+
+    /// <summary>Stands for a server whose release sends no origin.</summary>
+    public static Origin Unknown { get; } =
+        new(null, IsStored: true, HasEnteredEpoch: true, HasData: true, HasQuorum: false, default);
 
     /// <summary>Whether the server has nothing that could outvote or mix with an ensemble's history.</summary>
     public bool IsBlank => !HasEnteredEpoch && !HasData;
@@ -26,17 +34,19 @@ internal sealed record Origin(
 
     public static Origin Read(ref MessagePackReader reader)
     {
-        if (reader.ReadArrayHeader() < Fields) throw new MalformedFrameException("the ensemble's id lacks fields");
+        var fields = reader.ReadArrayHeader();
+        if (fields < RequiredFields) throw new MalformedFrameException("the ensemble's id lacks fields");
         var id = reader.ReadString() is { } text
             ? EnsembleId.Parse(text) ?? throw new MalformedFrameException("the ensemble's id can't be read")
             : null;
-        return new(id, reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(),
+        Origin origin = new(id, reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(),
             (new(reader.ReadInt64()), reader.ReadInt64()));
+        return fields > RequiredFields ? origin with { HasUserData = reader.ReadBoolean() } : origin;
     }
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(RequiredFields + 1);
         writer.Write(Id?.ToString());
         writer.Write(IsStored);
         writer.Write(HasEnteredEpoch);
@@ -44,5 +54,6 @@ internal sealed record Origin(
         writer.Write(HasQuorum);
         writer.Write(First.Zxid.Value);
         writer.Write(First.WallMs);
+        writer.Write(HasUserData);
     }
 }

@@ -7,21 +7,33 @@ namespace Reference.Ensemble.Origins;
 internal readonly record struct OriginCheck(NodeId Self, Origin Own, NodeId Peer, Origin Theirs)
 {
     /// <summary>Whether each of the two servers is its ensemble's only voter.</summary>
-    public bool AreAlone { get; init; }
+    public (bool Own, bool Theirs) IsAlone { get; init; }
 
-    /// <summary>Whether this server, rather than the peer, probably has the wrong dataDir. A server with a quorum wins.
-    /// Otherwise the newer data wins, unless it belongs to an unused standalone server.</summary>
+    /// <summary>The server that gives way if the two are of different ensembles, or null if the operator must choose.
+    /// Neither age nor id says whose data matters.</summary>
     [Rule("ZAB-ID-3")]
-    public bool IsOwnMisplaced => RankOf(Self, Own).CompareTo(RankOf(Peer, Theirs)) < 0;
+    public NodeId? Misplaced => (Own.HasUserData, Theirs.HasUserData) switch
+    {
+        (true, false) when IsAlone.Own => Peer,
+        (false, true) when IsAlone.Theirs => Self,
+        _ when Own.HasQuorum != Theirs.HasQuorum => Own.HasQuorum ? Peer : Self,
+        (true, true) => null,
+        (true, false) => Peer,
+        (false, true) => Self,
+        _ when IsAlone.Own != IsAlone.Theirs => IsAlone.Own ? Self : Peer,
+        _ => Self < Peer ? Peer : Self,
+    };
 
-    public string Finding => IsOwnMisplaced
+    public string Finding => Misplaced == Self
         ? $"this server's data folder is of another ensemble ({Describe(Own)}) than server {Peer}'s "
             + $"({Describe(Theirs)})"
         : $"server {Peer}'s data folder is of another ensemble ({Describe(Theirs)}) than this server's "
             + $"({Describe(Own)})";
 
-    public static string AdviceFor(NodeId server) => $"Unless it has the data that you want, stop server {server}, "
-        + "move its data folder aside, and start it with a new one and the addresses of all present members";
+    public static string AdviceFor(NodeId? misplaced) => (misplaced is { } server
+            ? $"Unless it has the data that you want, stop server {server}"
+            : "Both have data, so you must choose: stop the server whose data you don't want")
+        + ", move its data folder aside, and start it with a new one and the addresses of all present members";
 
     [Rule("ZAB-ID-2")]
     public bool Refuses() => (Own.Id is null || Own.Id.Value != Theirs.Id?.Value) && AreOfTwoEnsembles();
@@ -39,13 +51,8 @@ internal readonly record struct OriginCheck(NodeId Self, Origin Own, NodeId Peer
     private static bool Excludes(EnsembleId? id, NodeId server, Origin origin) =>
         id is not null && !origin.IsBlank && (!id.Pending.Contains(server) || (id.PrecedesData && origin.HasData));
 
-    private (bool, bool, long, int) RankOf(NodeId server, Origin origin)
-    {
-        var isUnused = AreAlone && !origin.HasData;
-        return (origin.HasQuorum, !isUnused, isUnused ? 0 : origin.SinceMs, -server.Value);
-    }
-
     private static string Describe(Origin origin) => (origin.Id is { } id ? $"id {id.Name}" : "no id")
+        + (origin.HasUserData ? "" : ", without user data")
         + (origin.SinceMs > 0 && origin.SinceMs < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? string.Create(CultureInfo.InvariantCulture,
                 $", in use at {DateTimeOffset.FromUnixTimeMilliseconds(origin.SinceMs):u}")

@@ -24,26 +24,31 @@ public sealed partial class PeerPort
         if (hello.HostsMachine != _settings.HostsMachine || hello.From == _self) return null;
         var (view, theirs) = (_view, hello.Lineage);
         var isAlone = theirs is { IsAlone: true };
-        OriginCheck? check = (OwnOrigin(), hello.Origin) is ({ } own, { } origin)
-            ? new(_self, own, hello.From, origin) { AreAlone = isAlone && view is { Lineage.IsAlone: true } }
+        var own = OwnOrigin();
+        var check = new OriginCheck(_self, own ?? Origin.Unknown, hello.From, hello.Origin ?? Origin.Unknown)
+        {
+            IsAlone = (view is { Lineage.IsAlone: true }, isAlone),
+        };
+        NodeId? forked = view is null || theirs is null ? null
+            : view.Lineage.HasForkedFrom(theirs) ? _self
+            : theirs.HasForkedFrom(view.Lineage) ? hello.From
             : null;
-        var prevails = check?.IsOwnMisplaced ?? (isAlone ? hello.From < _self : OwnOrigin() is not { HasQuorum: true });
-        var hasForked = theirs is not null && view?.Lineage.HasForkedFrom(theirs) == true;
-        var hasPeerForked = view is not null && theirs?.HasForkedFrom(view.Lineage) == true;
 
         if (view is { Lineage.HasPast: true } && theirs is { HasPast: true }
             && !view.Members.Founders.SetEquals(hello.Members))
-            return Found(prevails, $"{check?.Finding ?? "the servers are of two ensembles"}. The other server's began "
-                + $"with the voters {string.Join(", ", hello.Members)}, and this one's with "
+            return Found(check.Misplaced, $"{check.Finding}. The other server's began with the voters "
+                + $"{string.Join(", ", hello.Members)}, and this one's with "
                 + string.Join(", ", view.Members.Founders));
-        if (check is { } ids && ids.Refuses() && !(prevails ? hasForked : hasPeerForked))
-            return Found(prevails, ids.Finding);
-        return hasForked || hasPeerForked
-            ? Found(hasForked, $"server {(hasForked ? _self : hello.From)} has begun an ensemble of its own")
-            : null;
+        if (own is not null && hello.Origin is not null && check.Refuses()
+            && (forked is null || forked != check.Misplaced))
+            return Found(check.Misplaced, check.Finding);
+        return forked is null ? null : Found(forked, $"server {forked} has begun an ensemble of its own");
 
-        OtherEnsemble Found(bool isOwnMisplaced, string what) => new(hello.Origin?.Committed?.Value, isAlone,
-            isOwnMisplaced, $"{what}. {OriginCheck.AdviceFor(isOwnMisplaced ? _self : hello.From)}");
+        OtherEnsemble Found(NodeId? misplaced, string what) =>
+            new(hello.Origin?.Committed?.Value, isAlone, misplaced, $"{what}. {OriginCheck.AdviceFor(misplaced)}")
+            {
+                HasQuorum = check.Theirs.HasQuorum,
+            };
     }
 
     /// <summary>Connects back to a peer. Otherwise the server with the lowest id, which only accepts connections, would

@@ -226,6 +226,9 @@ public sealed record EnsembleSettings
     /// <summary>Whether a controller's listener guards both ports, instead of <see cref="Security"/>.</summary>
     internal bool IsBehindController { get; init; }
 
+    /// <summary>At a controller, recognizes the znodes that are no user data.</summary>
+    internal Func<Coordination.Tree, string, bool>? IsStartupZnode { get; init; }
+
     internal EnsembleSecurity Security { get; init; } = EnsembleSecurity.None;
 
     /// <summary>Reads the settings from <c>zoo.cfg</c>. If <paramref name="id"/> is null, the file <c>myid</c> in the

@@ -41,6 +41,10 @@ internal sealed record ZabChanged(NodeState Zab, bool IsServing, bool HasStoredF
 /// <summary>A server of another ensemble, which has answered at a peer's address.</summary>
 /// <param name="Id">That ensemble's id, if it has committed one.</param>
 /// <param name="IsAlone">Whether the server is that ensemble's only voter.</param>
-/// <param name="Prevails">Whether the local server is probably the one with the wrong dataDir.</param>
+/// <param name="Misplaced">Which of the two servers gives way, or null if the operator must choose.</param>
 /// <param name="Refusal">What is wrong, and what the operator can do.</param>
-internal sealed record OtherEnsemble(ulong? Id, bool IsAlone, bool Prevails, string Refusal);
+internal sealed record OtherEnsemble(ulong? Id, bool IsAlone, NodeId? Misplaced, string Refusal)
+{
+    /// <summary>Whether the server serves clients in an ensemble of several voters.</summary>
+    public bool HasQuorum { get; init; }
+}

@@ -8,7 +8,7 @@ internal partial class Reconfigurer
     [Rule("ZAB-RECONF-11")]
     protected virtual MemberConfig? AskedByFiles(MemberConfig present, ZabChanged i)
     {
-        if (present.IsRequested) return null;
+        if (present.IsRequested || (present.HasQuorum([Self]) && RivalsAmong(i.Foreign).Any())) return null;
         var agreed = i.Files.Values.FirstOrDefault(file => IsAgreedAmong(present, HoldersOf(file, i)));
         if (agreed is null) return null;
 
@@ -57,16 +57,24 @@ internal partial class Reconfigurer
         members.HasQuorum(holders);
 
     /// <summary>Returns whether this server must stop, because its config file and its dataDir belong to different
-    /// ensembles. Only peers of the same ensemble count towards a majority, and each sole voter is its own ensemble. If
-    /// two sole voters list each other, only one stops.</summary>
+    /// ensembles. Only peers of the same ensemble count towards a majority, and each sole voter is its own ensemble. A
+    /// sole voter with data never stops for servers that have none.</summary>
     [Rule("ZAB-RECONF-13")]
     protected virtual bool IsInAnotherEnsemblesPlace(MemberConfig members, ZabChanged i)
     {
-        var alone = i.Foreign.Where(other => other.Value.IsAlone).Select(other => other.Key).ToList();
-        var ensembles = i.Foreign.Keys.Except(alone).GroupBy(id => i.Foreign[id].Id);
-        return !members.IsRequested && (ensembles.Any(zab.Configured.HasQuorum) || alone.Exists(id =>
-            zab.Configured.HasQuorum([id]) || (members.HasQuorum([Self]) && i.Foreign[id].Prevails)));
+        var mayGrow = members.HasQuorum([Self]) && zab.Configured.Voters.Contains(Self);
+        var others = (mayGrow ? RivalsAmong(i.Foreign) : i.Foreign.Keys)
+            .Where(zab.Configured.Voters.Contains).ToLookup(id => i.Foreign[id].IsAlone);
+        var (alone, ensembles) = (others[true], others[false].GroupBy(id => i.Foreign[id].Id));
+        return !members.IsRequested && (ensembles.Any(zab.Configured.HasQuorum)
+            || alone.Any(id => zab.Configured.HasQuorum([id]) || i.Foreign[id].Misplaced == Self));
     }
+
+    /// <summary>Returns the voters in the config file that are of another ensemble, and don't give way. While there
+    /// is one, a sole voter neither begins to lead nor adds voters.</summary>
+    [Rule("ZAB-ID-5")]
+    public IEnumerable<NodeId> RivalsAmong(ImmutableSortedDictionary<NodeId, OtherEnsemble> foreign) =>
+        zab.Configured.Voters.Where(id => foreign.TryGetValue(id, out var other) && other.Misplaced != id);
 
     /// <summary>Returns the servers whose files have the same ids and roles as this one. Addresses may differ, because
     /// a server's own host is often 0.0.0.0.</summary>

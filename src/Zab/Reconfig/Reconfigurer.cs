@@ -77,9 +77,9 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         var members = zab.MembersOf(i.Zab);
         if (IsInAnotherEnsemblesPlace(members, i))
             return new(s, [new RefuseStart("holds the data of another ensemble than that of server "
-                + $"{string.Join(" and ", i.Foreign.Keys)}: move this folder aside and start with a new one, or "
-                + "correct this server's lines. If this is the data that you want, move the other ensemble's folders "
-                + "aside instead")]);
+                + $"{string.Join(" and ", i.Foreign.Keys)}. To join that one, move this folder aside and start with a "
+                + "new one. To keep this folder's data, move the other ensemble's folders aside instead, or correct "
+                + "this server's lines")]);
 
         var isCommitted = i.Zab.Phase == Phase.Broadcast && members.At <= i.Zab.Committed;
         var step = isCommitted && i.IsServing && (members.At == Zxid.Zero || i.HasStoredFounders)

@@ -25,7 +25,9 @@ public sealed class LeftoverFolderTests : EditedEnsemble
         if (!hadGrown) await UntilWarned(2, "server 3 has a vote");
         await Restart(1, All);
 
-        await IsRefusedAndHeals(3);
+        await UntilWarned(1, "you must choose");
+        await Stop(3);
+        await Heals(3);
     }
 
     [Theory, InlineData(1, true), InlineData(3, false)]
@@ -41,11 +43,12 @@ public sealed class LeftoverFolderTests : EditedEnsemble
 
         await StartLeftover(leftover);
         Start(2, All);
-        await UntilAsync(() => Servers[2].Server.Status.IsServing || Blames(2, leftover));
+        await UntilWarned(2, "you must choose");
         Assert.False(Servers[2].Server.Status.IsServing);
         Start(4 - leftover, All);
 
-        await IsRefusedAndHeals(leftover);
+        await IsRefused(leftover);
+        await Heals(leftover);
     }
 
     [Fact]
@@ -59,7 +62,8 @@ public sealed class LeftoverFolderTests : EditedEnsemble
         Directory.Move(Folder.At("leftover"), Folder.At("2"));
         Start(2, [1], more: Line(2, "observer"));
 
-        await IsRefused(2);
+        Assert.StartsWith($"{Folder.At("2")} holds the data of another ensemble", await FailureOf(2));
+        Assert.True(Servers[1].Server.Status.IsServing);
     }
 
     [Theory, Trait("Rule", "ZAB-ID-3"), InlineData(true), InlineData(false)]
@@ -73,7 +77,8 @@ public sealed class LeftoverFolderTests : EditedEnsemble
 
         await StartLeftover(1);
 
-        await IsRefused(1);
+        await Task.WhenAll(UntilWarned(1, "you must choose"), UntilWarned(2, "you must choose"));
+        Assert.False(Servers[1].Server.Status.IsServing);
         Assert.True(Servers[2].Server.Status.IsServing);
     }
 
@@ -120,14 +125,14 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     {
         await UntilAsync(() => Servers.Keys.Any(any => Servers[any].Running.IsCompleted || Has(any, "/old")));
         Assert.DoesNotContain(Servers.Keys, any => Has(any, "/old"));
-        await UntilAsync(() => Servers.Keys.Any(other => other != id && Blames(other, id)));
+        await UntilAsync(() => Servers.Keys.Any(other => other != id
+            && Servers[other].Warnings.Any(warning => warning.Contains($"server {id}'s data folder is of another"))));
         Assert.All(Servers.Keys, any => Assert.DoesNotContain(All.Except([id]), healthy => Blames(any, healthy)));
         Assert.StartsWith($"{Folder.At($"{id}")} holds the data of another ensemble", await FailureOf(id));
     }
 
-    private async Task IsRefusedAndHeals(int id)
+    private async Task Heals(int id)
     {
-        await IsRefused(id);
         Directory.Move(Folder.At($"{id}"), Folder.At("aside"));
         Start(id, All);
         await UntilAsync(() => All.All(any => Servers[any].Server.Status.IsServing && Has(any, "/mark")));

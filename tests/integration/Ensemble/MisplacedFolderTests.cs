@@ -28,7 +28,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Theory, Trait("Rule", "ZAB-RECONF-13"), InlineData(2), InlineData(3)]
-    public async Task If_standalone_servers_are_configured_as_one_ensemble_all_but_the_lowest_myid_stop(int count)
+    public async Task If_standalone_servers_are_configured_as_one_ensemble_those_without_data_stop(int count)
     {
         int[] all = [.. Enumerable.Range(1, count)];
         await Task.WhenAll(all.Select(id => Start(id, []).ServingAsync()));

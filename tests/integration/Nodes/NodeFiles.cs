@@ -60,15 +60,24 @@ internal sealed class NodeFiles : IAsyncDisposable
     /// <summary>Formats a node, and runs it in the test's own process.</summary>
     public async Task<KafkaNode> RunAsync(int id)
     {
+        var node = Open(id);
+        await Task.Run(node.StartAsync).WaitAsync(TimeSpan.FromSeconds(90));
+        return node;
+    }
+
+    /// <summary>Like <see cref="RunAsync"/>, but starts only the controller, and doesn't wait for a quorum.</summary>
+    public KafkaNode Open(int id)
+    {
         var (settings, log, clock) = (SettingsOf(id), new Warnings(), SystemClock.Instance);
         new NodeStorage(settings).Format("ours", [], []);
         var node = new KafkaNode(settings, TcpNetwork.Instance, FileDisk.At, clock, log,
             own => new(own, TcpNetwork.Instance, new FileDisk(own.LogDir), clock, log, BrokerObservers.None));
         _hosted[id] = (node, log);
         node.Open();
-        await Task.Run(node.StartAsync).WaitAsync(TimeSpan.FromSeconds(90));
         return node;
     }
+
+    public async Task CloseAsync(int id) => await _hosted[id].Node.DisposeAsync();
 
     public Warnings WarningsOf(int id) => _hosted[id].Log;
 

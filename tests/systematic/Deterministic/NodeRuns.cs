@@ -36,6 +36,15 @@ public class NodeRuns
         Assert.Single(runs.DistinctBy(run => (run.Digest, run.Steps)));
     }
 
+    [Fact, Trait("Tier", "Nightly")]
+    public void The_simulator_finds_a_standalone_server_that_gives_way_although_it_has_the_data()
+    {
+        var simulator = new Simulator(PlantedBug.Named("guessed-folder"));
+        var plans = Plans.Where(plan => plan.Mix!.BeginsAlone).Select(plan => plan with { Minutes = 0, Faults = [] });
+
+        Assert.Contains(plans.SelectMany(plan => simulator.Run(plan).Findings), found => found.Contains("gives way"));
+    }
+
     [Theory, Trait("Tier", "Nightly")]
     [InlineData("open-controller", "a stranger's read"), InlineData("only-the-seed", "the operator has waited")]
     [InlineData("refused-leaver", "lacks this controller"), InlineData("leftover-folder", "serves after")]

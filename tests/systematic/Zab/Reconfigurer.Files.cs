@@ -43,11 +43,12 @@ public class EditedFilesTests
     public void A_sole_voter_stops_if_another_ensemble_has_a_majority_or_another_sole_voter_takes_precedence(
         ulong idOfThird, bool areAlone, bool prevail, bool stops)
     {
+        NodeId? misplaced = prevail ? new(1) : null;
         var rules = new FileEdit([1], [1, 2, 3]).RulesOf(new(1), isEdited: true, isFounder: true);
         var report = new ZabChanged(Peer.Recover(Durable.New with { Founders = [new(1)] }), false, true)
         {
             Foreign = ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty
-                .Add(new(2), new(7, areAlone, prevail, "")).Add(new(3), new(idOfThird, areAlone, prevail, "")),
+                .Add(new(2), new(7, areAlone, misplaced, "")).Add(new(3), new(idOfThird, areAlone, misplaced, "")),
         };
 
         Assert.Equal(stops, rules.Take(rules.Initial, report).Effects is [RefuseStart]);

@@ -7,7 +7,7 @@ namespace Reference.Broker.Cluster;
 internal static class FirstUsers
 {
     /// <summary>Marks that the credentials were stored. Otherwise each restart would recreate deleted users.</summary>
-    private const string Stored = "/cluster/first_users";
+    public const string Stored = "/cluster/first_users";
 
     public static async Task StoreAsync(ZooKeeperClient client, ImmutableArray<FirstUser> users)
     {

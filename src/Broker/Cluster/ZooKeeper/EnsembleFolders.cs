@@ -9,7 +9,7 @@ namespace Reference.Broker.Cluster;
 /// Kafka 2.x.</summary>
 public static class EnsembleFolders
 {
-    private static readonly ImmutableArray<string> Paths =
+    internal static readonly ImmutableArray<string> Paths =
     [
         "/consumers",
         "/brokers", "/brokers/ids", "/brokers/topics", "/brokers/seqid",

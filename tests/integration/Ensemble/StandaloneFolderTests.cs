@@ -1,0 +1,137 @@
+using Reference.Coordination;
+using static Reference.Integration.Ensemble.ConfiguredServer;
+using static Reference.Integration.Ensemble.FolderUse;
+
+namespace Reference.Integration.Ensemble;
+
+/// <summary>Servers that may have run alone are listed as one ensemble.</summary>
+[Trait("Rule", "ZAB-ID-3"), Trait("Rule", "ZAB-ID-5")]
+public sealed class StandaloneFolderTests : EditedEnsemble
+{
+    private static readonly int[] All = [1, 2, 3];
+
+    [Theory, Trait("Tier", "Full"), MemberData(nameof(FolderPairs.All), MemberType = typeof(FolderPairs))]
+    public async Task Only_a_dataDir_without_znodes_gives_way(FolderUse one, FolderUse two, int first)
+    {
+        int[] order = [first, 3 - first];
+        foreach (var id in order) await RunAlone(id, id == 1 ? one : two);
+
+        foreach (var id in order) Start(id, All);
+
+        if ((one, two) is (WithData, WithData))
+        {
+            foreach (var id in order) await UntilWarned(id, "you must choose");
+            Assert.DoesNotContain(Servers.Values, server => server.Running.IsCompleted);
+            await Replace(first);
+        }
+        if (FolderPairs.Exiting(one, two) is { } unused) await GivesWay(unused);
+        Start(3, All);
+        await UntilAllServe([.. order.Where(id => (id == 1 ? one : two) == WithData).TakeLast(1)]);
+    }
+
+    [Fact]
+    public async Task A_younger_standalone_server_that_had_only_sessions_gives_way()
+    {
+        await RunAlone(1, WithData);
+        await RunAlone(2, WithoutData);
+
+        foreach (var id in (int[])[3, 2, 1]) Start(id, All);
+
+        await GivesWay(2);
+        await UntilAllServe(1);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_standalone_server_without_znodes_waits_for_every_listed_voter()
+    {
+        await RunAlone(1, WithData);
+        await RunAlone(2, WithoutData);
+
+        foreach (var id in All[1..]) Start(id, All, more: "readonlymode.enabled=true");
+
+        await UntilWarned(2, "waits for server 1");
+        Assert.False(Servers[2].Server.Status.IsServing);
+        Start(1, All);
+        await GivesWay(2);
+        await UntilAllServe(1);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_majority_without_znodes_gives_way_to_a_standalone_server_with_data()
+    {
+        await Task.WhenAll(All.Select(id => Start(id, All).ServingAsync()));
+        await Stop(1);
+        Directory.Delete(Folder.At("1"), recursive: true);
+        await RunAlone(1, WithData);
+
+        Start(1, All);
+
+        await UntilAsync(() => Servers[1].Running.IsCompleted || All[1..].All(id => Servers[id].Running.IsCompleted));
+        foreach (var id in All[1..]) await GivesWay(id);
+        await UntilAllServe(1);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_serving_sole_voter_adds_no_voters_until_the_operator_has_chosen_even_if_its_rival_stops()
+    {
+        foreach (var id in All[..2]) await RunAlone(id, WithData);
+        await Start(1, All).ServingAsync();
+        Start(2, All);
+        await UntilWarned(1, "no link to server 2");
+        await Stop(2);
+
+        Start(3, All);
+        await Mark(3);
+
+        Assert.Single(Servers[3].Server.Status.Members?.Voters ?? Servers[1].Server.Status.Members!.Voters);
+        await Replace(2);
+        await UntilVoters(All);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_standalone_server_waits_while_an_empty_ensemble_that_does_not_list_it_serves()
+    {
+        await Task.WhenAll(All[1..].Select(id => Start(id, All[1..]).ServingAsync()));
+        await RunAlone(1, WithData);
+
+        Start(1, All);
+
+        await UntilWarned(1, "this server doesn't serve");
+        Assert.False(Servers[1].Server.Status.IsServing);
+        await Stop(2, 3);
+        await Servers[1].ServingAsync();
+    }
+
+    private async Task RunAlone(int id, FolderUse use)
+    {
+        if (use == Empty) return;
+        await using (var client = await Start(id, []).ConnectAsync())
+        {
+            await client.CreateAsync($"/of-{id}", Blob.None);
+            if (use == WithoutData) await client.DeleteAsync($"/of-{id}");
+        }
+        await Stop(id);
+    }
+
+    private async Task GivesWay(int id)
+    {
+        await UntilAsync(() => Servers.Values.Any(server => server.Running.IsCompleted));
+        Assert.True(Servers[id].Running.IsCompleted, "the wrong server has stopped");
+        Assert.Contains("move this folder aside", await FailureOf(id));
+        await Replace(id);
+    }
+
+    private async Task Replace(int id)
+    {
+        await Stop(id);
+        Directory.Move(Folder.At($"{id}"), Folder.At($"{id} aside"));
+        Start(id, All);
+    }
+
+    private async Task UntilAllServe(params int[] dataOf)
+    {
+        await UntilAsync(() => Servers.Values.All(one => one.Server.Monitored.WhyNotReady is null));
+        foreach (var tree in Servers.Values.Select(one => one.Server.Status.Service.Tree))
+            Assert.Equal(dataOf, All.Where(id => tree.Find($"/of-{id}") is not null));
+    }
+}
