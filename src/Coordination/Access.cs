@@ -55,8 +55,8 @@ public static class Access
         return new(entries.ToImmutable());
     }
 
-    /// <summary>Returns whether the identities that replace <c>auth</c> would add too much to a request. Followers
-    /// refuse a proposal that is far larger than a request may be, and so could never catch up.</summary>
+    /// <summary>Returns whether the identities that replace <c>auth</c> would add too much to a request. The leader
+    /// checks this first, because a short multi could otherwise make it build gigabytes of ACLs.</summary>
     [Rule("COORD-ACL-2")]
     internal static bool ExpandsTooFar(WriteRequest request, ImmutableArray<Identity> callers)
     {

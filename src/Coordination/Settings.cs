@@ -50,4 +50,8 @@ public sealed record Settings(ServerId Me)
     /// <summary>After how many milliseconds without a leader the server becomes read-only. With 0, it never
     /// does.</summary>
     public int ReadOnlyAfterMs { get; init; }
+
+    /// <summary>The largest transaction that this server proposes, as <see cref="Server.EncodedSize"/> measures it.
+    /// With 0, there is no limit.</summary>
+    public int MaxTransactionBytes { get; init; }
 }

@@ -23,6 +23,9 @@ public sealed partial class EnsembleLoop : IReplicatedService
     private readonly PayloadStore _payloads = new();
     private readonly Queue<(Payload Payload, Service.Transaction Transaction, long ProposedUs)> _ownProposals = [];
 
+    /// <summary>The transaction in <see cref="_encoding"/>, which needn't be encoded again to be proposed.</summary>
+    private Service.Transaction? _encoded;
+
     Zxid IReplicatedService.Applied => new(_service.State.Committed.LastZxid);
 
     object IReplicatedService.Summary => _service.State.Committed;
@@ -140,12 +143,20 @@ public sealed partial class EnsembleLoop : IReplicatedService
         if (members is null) _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
     }
 
+    private int Measure(Service.Transaction transaction)
+    {
+        var bytes = TransactionCodec.Encode(_encoded = transaction, _encoding);
+        if (bytes > _settings.MaxTransactionBytes)
+            _logger.LogWarning("a write of session {Session} takes {Bytes} bytes as a transaction, but only {Limit} "
+                + "are allowed. Write less at once, or raise jute.maxbuffer on all servers",
+                transaction.Header.Session, bytes, _settings.MaxTransactionBytes);
+        return bytes;
+    }
+
     private Payload Encode(Service.Transaction transaction)
     {
-        _encoding.ResetWrittenCount();
-        var writer = new MessagePackWriter(_encoding);
-        TransactionCodec.Write(ref writer, transaction);
-        writer.Flush();
+        if (!ReferenceEquals(_encoded?.Operation, transaction.Operation) || _encoded.Header != transaction.Header)
+            TransactionCodec.Encode(_encoded = transaction, _encoding);
         _proposalSizes.Add(_encoding.WrittenCount);
         return _payloads.Copy(_encoding.WrittenMemory);
     }

@@ -63,7 +63,7 @@ public sealed class PeerLink(
 
     private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4, Beat = 5, ConfigFile = 6;
     private const byte OriginChange = 7;
-    private const int ChecksPerLimit = 4, MessageOverhead = 16;
+    private const int ChecksPerLimit = 4, MessageOverhead = 16, MaxChunkBytes = 1 << 20;
 
     private readonly Gate _gate = new();
     private readonly List<byte[]> _snapshot = [];
@@ -358,9 +358,18 @@ public sealed class PeerLink(
         }
     }
 
+    /// <summary>A part has all sessions, or a whole znode, whose data and ACL may each have filled a
+    /// proposal.</summary>
+    [Rule("ZAB-LINK-4")]
+    private static IEnumerable<ReadOnlyMemory<byte>> ChunksOf(ReadOnlyMemory<byte> part)
+    {
+        for (; part.Length > MaxChunkBytes; part = part[MaxChunkBytes..]) yield return part[..MaxChunkBytes];
+        yield return part;
+    }
+
     private async Task StreamAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
-        foreach (var part in parts)
+        foreach (var part in parts.SelectMany(ChunksOf))
         {
             using (_gate.Enter())
             {

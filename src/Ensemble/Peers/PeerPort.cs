@@ -318,8 +318,10 @@ public sealed partial class PeerPort : IDisposable
         if (broken is not null) throw broken;
     }
 
-    private FrameReader NewReader(IConnection connection) =>
-        new(connection, Math.Max(4 * 1024 * 1024, int.CreateSaturating(2L * _settings.JuteMaxBuffer)), ReadAhead);
+    /// <remarks>A greeting has a limit of its own, and the buffer grows only as bytes arrive.</remarks>
+    [Rule("ZAB-LINK-4")]
+    private static FrameReader NewReader(IConnection connection) =>
+        new(connection, EnsembleSettings.MaxPeerFrameBytes, ReadAhead);
 
     /// <summary>Holds a callback that closes a connection when the server stops listening. <c>Dispose</c> unregisters
     /// the callback, and returns immediately even if the callback is running.</summary>

@@ -10,6 +10,13 @@ namespace Reference.Ensemble.Settings;
 /// file <c>zoo.cfg</c>.</summary>
 public sealed record EnsembleSettings
 {
+    /// <summary>The largest frame from a peer. It is no setting, so that a follower can receive what any leader has
+    /// logged under any <c>jute.maxbuffer</c>.</summary>
+    internal const int MaxPeerFrameBytes = 2000 << 20;
+
+    /// <summary>The most that the kinds of frame and message, the zxid and a length add to a transaction.</summary>
+    private const int ProposalHeaderBytes = 1 + 1 + 9 + 5;
+
     private const int MinReadOnlyAfterMs = 2000;
 
     /// <summary>The id of this server. It comes from the command line or from the file <c>myid</c> in the data
@@ -165,7 +172,12 @@ public sealed record EnsembleSettings
         Config = Config,
         AllowsReconfig = ReconfigEnabled,
         ReadOnlyAfterMs = ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, TickTime) : 0,
+        MaxTransactionBytes = MaxTransactionBytes,
     };
+
+    /// <summary>A proposal of this size fills the largest frame that older releases accept from a peer.</summary>
+    internal int MaxTransactionBytes =>
+        (int)Math.Clamp(2L * JuteMaxBuffer, 4 << 20, MaxPeerFrameBytes) - ProposalHeaderBytes;
 
     internal bool AllowsChanges => ReconfigEnabled && WhyFixed is null;
 

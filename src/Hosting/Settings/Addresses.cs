@@ -60,9 +60,9 @@ internal static class Addresses
     }
 
     /// <summary>Returns whether a text has the form of a host name or of an IP address without brackets.</summary>
-    public static bool IsHost(string text) => text.Contains(':')
+    public static bool IsHost(string text) => text.Length is > 0 and <= MaxNameLength && (text.Contains(':')
         ? text[0] != '[' && IPAddress.TryParse(text, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6
-        : text.Length is > 0 and <= MaxNameLength && text.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_');
+        : text.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_'));
 
     /// <summary>Returns <c>host:port</c>, with brackets around an IPv6 address.</summary>
     public static string Join(string host, int port) =>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using MessagePack;
 using Reference.Coordination;
 using Barrier = Reference.Coordination.Barrier;
@@ -19,6 +20,16 @@ public static class TransactionCodec
         writer.Write(header.Xid);
         writer.Write(header.WallMs);
         Write(ref writer, transaction.Operation);
+    }
+
+    /// <summary>Replaces a buffer's content with a transaction, and returns its size.</summary>
+    internal static int Encode(Transaction transaction, ArrayBufferWriter<byte> buffer)
+    {
+        buffer.ResetWrittenCount();
+        var writer = new MessagePackWriter(buffer);
+        Write(ref writer, transaction);
+        writer.Flush();
+        return buffer.WrittenCount;
     }
 
     /// <exception cref="MessagePackSerializationException">The bytes aren't a transaction.</exception>

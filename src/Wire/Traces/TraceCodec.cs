@@ -73,6 +73,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(10, typeof(OffsetsRequested), nameof(OffsetsRequested.Member))]
 [AddedInFormat(11, typeof(ConsumerHeartbeatReceived), nameof(ConsumerHeartbeatReceived.RegexError))]
 [AddedInFormat(12, typeof(CommittedOffset), nameof(CommittedOffset.ExpiresMs))]
+[AddedInFormat(12, typeof(Settings), nameof(Settings.MaxTransactionBytes))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];
