@@ -14,26 +14,39 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
     /// settings.</summary>
     public bool IsComplete { get; init; }
 
+    /// <summary>What <see cref="BrokerPrincipals"/> was when a broker last ran, or null if that isn't stored.</summary>
+    public ImmutableArray<string>? StoredPrincipals { get; init; }
+
+    /// <summary>The running brokers' super users and own principals, or null if none has an authorizer.</summary>
+    public ImmutableArray<string>? BrokerPrincipals => Brokers.All(broker => broker.SuperUsers is null) ? null :
+    [
+        .. Brokers.SelectMany(broker => broker.SuperUsers ?? [])
+            .Union(Brokers.Select(broker => broker.OwnPrincipal).OfType<string>()).Order(StringComparer.Ordinal),
+    ];
+
     private IEnumerable<Protection> Brokers => Servers.Where(server => !server.IsController);
 
     /// <summary>Returns the principals that a controller without an authorizer accepts, or null for all.</summary>
     [Rule("CTRL-NODE-5")]
     public ImmutableArray<string>? AdmittedBy(Protection controller)
     {
-        if (!Brokers.Any()) return controller.SuperUsers;
-        if (Brokers.All(b => b.SuperUsers is null)) return null;
+        var ofControllers = Members.Concat(Servers.Except(Brokers).Select(server => server.Id))
+            .Select(id => controller.Nodes.GetValueOrDefault(id)).OfType<string>().ToList();
+        // The controller may have been down while a super user was removed.
+        if (!Brokers.Any())
+            return controller.SuperUsers is { } known && StoredPrincipals is { } last
+                ? [.. known.Intersect(last.Concat(ofControllers))]
+                : controller.SuperUsers;
+        if (BrokerPrincipals is not { } ofBrokers) return null;
         // Of two processes with one id, only one can register.
         if (Brokers.GroupBy(b => b.Id).Any(processes => processes.All(b => b.AllowsEveryone))) return null;
         var lists = Brokers.Select(broker => broker.SuperUsers).OfType<ImmutableArray<string>>().ToList();
-        var ofControllers = Members.Concat(Servers.Except(Brokers).Select(server => server.Id))
-            .Select(id => controller.Nodes.GetValueOrDefault(id)).OfType<string>().ToList();
 
         // Restricting access must not lock out a node, whichever brokers are running when it restarts.
         var coversAll = IsComplete && Servers.All(server => server.OwnPrincipal is not null)
             && controller.Nodes.Values.Except(ofControllers).All(node => lists.TrueForAll(list => list.Contains(node)));
         if (controller.SuperUsers is null && !coversAll) return null;
-        var ofBrokers = Brokers.Select(broker => broker.OwnPrincipal).OfType<string>();
-        return [.. lists.SelectMany(list => list).Union(ofControllers).Union(ofBrokers).Order(StringComparer.Ordinal)];
+        return [.. ofBrokers.Union(ofControllers).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>Describes a server at which a client can bypass some broker's ACLs, or returns null.</summary>

@@ -20,6 +20,7 @@ internal sealed class ControllerAccess
     private readonly IDisk _disk;
     private readonly IClock _clock;
     private readonly ILogger _log;
+    private readonly ZnodeFollower _follower;
     private readonly bool _authenticates;
     private volatile Protection _own;
 
@@ -27,6 +28,7 @@ internal sealed class ControllerAccess
     public ControllerAccess(BrokerSettings settings, IDisk disk, bool isNew, IClock clock, ILogger log)
     {
         (_settings, _disk, _clock, _log) = (settings, disk, clock, log);
+        _follower = new("follow the brokers' authorizers", clock, log);
         _authenticates = settings.Node!.Listeners.Any(listener => Authenticates(listener.Name));
         // Ignore a list stored before the first quorum: it may come from a peer with an earlier cluster's data.
         var stored = isNew || !disk.Exists(Name) ? null : Protection.Parse(NodeFile.Read(disk, Name,
@@ -48,6 +50,9 @@ internal sealed class ControllerAccess
     public event Action? Changed;
 
     public Protection Own => _own;
+
+    /// <summary>Completes when a cached list has been compared with the quorum's.</summary>
+    public Task Confirmed => FollowsBrokers && _own.SuperUsers is not null ? _follower.FirstRead : Task.CompletedTask;
 
     private bool FollowsBrokers => _authenticates && _settings.Authorizer is null;
 
@@ -84,14 +89,16 @@ internal sealed class ControllerAccess
     public Task FollowAsync(EnsembleSession session, ControllerDialer controllers, CancellationToken closing)
     {
         var znodes = new ProtectionZnodes(controllers);
-        return new ZnodeFollower("follow the brokers' authorizers", _clock, _log).RunAsync(session,
+        return _follower.RunAsync(session,
             async (client, watcher) =>
             {
                 var cluster = await znodes.ReadAsync(client, watcher).ConfigureAwait(false);
+                var stored = cluster is null ? Task.CompletedTask : znodes.StorePrincipalsAsync(client, cluster);
                 await Task.Yield();     // leave the client's reader, which must not wait for a disk
                 var next = (cluster?.Servers ?? []).Where(server => server.OwnPrincipal is not null).Aggregate(_own,
                     (own, server) => own with { Nodes = own.Nodes.SetItem(server.Id, server.OwnPrincipal!) });
                 Adopt(FollowsBrokers ? next with { SuperUsers = cluster?.AdmittedBy(next) } : next);
+                await stored.ConfigureAwait(false);
                 if (cluster is not null) await znodes.PublishAsync(client, _own).ConfigureAwait(false);
                 return !znodes.MissesController;
             }, closing);

@@ -62,6 +62,7 @@ internal sealed class ControllerNode : IAsyncDisposable
             _parts.Run(_controllers.Known.FollowAsync(_session, _closing.Token));
             _parts.Run(_access.FollowAsync(_session, _controllers, _closing.Token));
             if (!HasJoinedBefore) TextFile.Replace(disk, JoinedMark, "");
+            await _access.Confirmed.ConfigureAwait(false);
             if (!settings.Node!.IsBroker) log.LogInformation("cluster {Cluster} has a quorum", cluster);
         }
     }

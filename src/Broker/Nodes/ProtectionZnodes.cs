@@ -9,7 +9,8 @@ namespace Reference.Broker.Nodes;
 
 /// <summary>Publishes one server's <see cref="Protection"/>, and reads that of the others.</summary>
 /// <remarks>Each is an ephemeral sequential znode that never changes, and a session's latest one counts. The first
-/// broker with an authorizer creates their folder, so a cluster without ACLs stores nothing.</remarks>
+/// broker with an authorizer creates their folder, so a cluster without ACLs stores nothing. The folder's own data
+/// keeps the brokers' super users while no broker runs.</remarks>
 /// <param name="controllers">Null in a cluster with <c>zookeeper.connect</c>.</param>
 internal sealed class ProtectionZnodes(ControllerDialer? controllers)
 {
@@ -21,6 +22,7 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
 
     private Dictionary<string, Entry> _entries = [];
     private string? _principal;
+    private int _folderVersion;
 
     /// <summary>Whether the last read lacks a controller, which had no znode and didn't respond either.</summary>
     public bool MissesController { get; private set; }
@@ -35,6 +37,8 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
     {
         await client.SyncAsync().ConfigureAwait(false);
         if (await client.ExistsAsync(Folder, watcher).ConfigureAwait(false) is null) return null;
+        var (stored, folder) = await client.GetDataAsync(Folder).ConfigureAwait(false);
+        _folderVersion = folder.Version;
         // A broker publishes before it registers, so this read comes first.
         if (controllers is not null)
             _olderBrokers.UnionWith(await client.GetChildrenAsync(MetadataKey.Brokers.Path).ConfigureAwait(false));
@@ -60,7 +64,24 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
         {
             Members = [.. members.Select(member => member.Id)],
             IsComplete = silent is [] && _olderBrokers.Count == 0,
+            StoredPrincipals = Protection.Parse(Encoding.UTF8.GetString(stored.Span))?.SuperUsers,
         };
+    }
+
+    /// <summary>Stores the brokers' super users of the last read, for controllers that are down.</summary>
+    [Rule("CTRL-NODE-5")]
+    public async Task StorePrincipalsAsync(ZooKeeperClient client, ClusterProtection seen)
+    {
+        if (seen.BrokerPrincipals is not { } users || seen.StoredPrincipals?.SequenceEqual(users) == true) return;
+        var json = Encoding.UTF8.GetBytes(new Protection(-1, IsController: false, users).ToJson());
+        try
+        {
+            await client.SetDataAsync(Folder, Blob.Wrap(json), _folderVersion).ConfigureAwait(false);
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion)
+        {
+            // Another controller has written since the read, so the watch starts the next one.
+        }
     }
 
     /// <summary>Publishes a server's authorization settings and principal. Returns true, without writing, if the last

@@ -99,6 +99,31 @@ public sealed class ProtectionTests : IAsyncLifetime
         Assert.False(await GetsInAsync(Mutual));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_controller_that_was_down_refuses_a_removed_super_user_before_any_broker_runs(bool getsOwnList)
+    {
+        _voters = [1, 2, 3];
+        await Task.WhenAll(_voters.Select(id => WriteAndRun(id, "controller", Mutual, "")));
+        await WriteAndRun(Broker, "broker", Mutual, $"{Strict};User:alice");
+        await UntilAdmits(1, "User:admin;User:alice;");
+        await _nodes.CloseAsync(Broker);
+        await _nodes.CloseAsync(1);
+        await WriteAndRun(Broker, "broker", Mutual, Strict);
+        await UntilAdmits(2, "User:admin;User:node1;");
+        foreach (var id in (int[])[Broker, 2, 3]) await _nodes.CloseAsync(id);
+
+        Write(1, "controller", Mutual, getsOwnList ? $"{Strict};User:node1;User:node2;User:node3" : "");
+        var started = _nodes.RunAsync(1);
+        if (getsOwnList) Assert.False(await GetsInAsync(Mutual));
+        await Task.WhenAll(started, _nodes.RunAsync(2));
+
+        Assert.False(await GetsInAsync(Mutual));
+        await _nodes.RunAsync(Broker);
+
+        Task UntilAdmits(int id, string users) =>
+            Operator.Until(() => Task.FromResult(_nodes.WarningsOf(id).Any(line => line.Contains(users))));
+    }
+
     [Fact]
     public async Task With_allow_everyone_an_unsecured_controller_blocks_CreateAcls_once_a_cluster_ACL_exists()
     {
