@@ -56,6 +56,15 @@ public sealed partial class Properties
         return properties;
     }
 
+    /// <summary>Reads a file for a caller that doesn't <see cref="Gather"/> its faults.</summary>
+    /// <exception cref="UserError">A line can't be read.</exception>
+    internal static Properties ReadValidFile(string path)
+    {
+        var file = ReadFile(path);
+        file.ThrowFaults();
+        return file;
+    }
+
     /// <summary>Reads a configuration from its lines. The source, for example the path of the file, appears in error
     /// messages.</summary>
     public static Properties Parse(string source, IEnumerable<string> lines)

@@ -25,7 +25,7 @@ internal sealed class ClientProperties
         if (parsed.GetValue(file) is { } path)
         {
             if (!File.Exists(path)) throw new UserError($"{file.Name} {path}: there is no such file");
-            var stored = properties._file = Properties.ReadFile(path);
+            var stored = properties._file = Properties.ReadValidFile(path);
             foreach (var key in stored.Keys)
                 properties._entries[key] = new(stored.Untrimmed(key)!, $"{path}: {key}", Source.File);
         }

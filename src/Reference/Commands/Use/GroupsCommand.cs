@@ -87,7 +87,7 @@ public sealed class GroupsCommand
                 : [.. types.Keys.Where(name => Chosen(parsed, _type, Types).Contains(types[name]))];
             var isTool = target.Tool is not null;
             if (action == _delete) return await Delete(admin, names, isTool);
-            if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names);
+            if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names, parsed.Has(_allGroups));
             if (action == _deleteOffsets)
                 return await DeleteOffsets(admin, names[0], parsed.GetValue(_offsetReset.Topic)!, isTool);
             if (action == _list && !parsed.Has(_state)) return List(names, parsed.Has(_type) ? types : null);

@@ -62,15 +62,20 @@ internal sealed class OffsetReset
 
     /// <summary>Resets the offsets of the given consumer groups. All new offsets are computed before the first is
     /// committed, so a wrong command-line option leaves every group unchanged.</summary>
-    public async Task<int> RunAsync(ParseResult parsed, AdminClient admin, string[] groups)
+    public async Task<int> RunAsync(ParseResult parsed, AdminClient admin, string[] groups, bool areAllGroups)
     {
         var topics = (await admin.MetadataAsync()).Topics.ToDictionary(topic => topic.Name);
+        var file = parsed.GetValue(_file) is { } path ? new OffsetFile(path) : null;
+        var fromFile = file?.OffsetsOf(groups, file.Groups.Except(groups).Any() ? await admin.ListGroupsAsync() : [],
+            p => (uint)p.Partition < topics.GetValueOrDefault(p.Topic)?.Partitions.Length,
+            areAllGroups ? null : Screen.Warn);
         List<(string Group, Offsets Offsets)> plans = [];
         var isTool = KafkaTool.Of(parsed) is not null;
         foreach (var group in groups)
         {
             var described = await admin.DescribeGroupAsync(group);
-            if (described.Members.Length == 0) plans.Add((group, await PlanAsync(parsed, admin, topics, group)));
+            if (described.Members.Length == 0)
+                plans.Add((group, await PlanAsync(parsed, admin, topics, group, fromFile?[group])));
             else if (!isTool) Screen.Error(GroupReport.InUseText(group));
             else
                 GroupWords.Error($"Assignments can only be reset if the group '{group}' is inactive, but the current "
@@ -94,9 +99,9 @@ internal sealed class OffsetReset
     }
 
     private async Task<Offsets> PlanAsync(ParseResult parsed, AdminClient admin,
-        Dictionary<string, MetadataTopic> topics, string group)
+        Dictionary<string, MetadataTopic> topics, string group, Offsets? fromFile)
     {
-        var given = parsed.GetValue(_file) is { } path ? Read(path, group) : await admin.CommittedOffsetsAsync(group);
+        var given = fromFile ?? await admin.CommittedOffsetsAsync(group);
         var partitions = parsed.Has(_topic)
             ? parsed.GetValue(_topic)!.SelectMany(text => PartitionsIn(text, topics))
             : given.Keys.Where(p => parsed.Has(_file) || topics.ContainsKey(p.Topic));
@@ -160,26 +165,5 @@ internal sealed class OffsetReset
         return numbers.Split(',').Select(number => int.TryParse(number, out var n)
             ? new TopicPartition(topic, n)
             : throw new UserError($"--topic {text}: partitions must be numbers, as in {topic}:0,1"));
-    }
-
-    /// <summary>Reads a consumer group's offsets from a CSV file. Lines that omit the group name apply to every
-    /// group.</summary>
-    private static Offsets Read(string path, string group)
-    {
-        if (!File.Exists(path)) throw new UserError($"--from-file {path}: this file doesn't exist");
-        Offsets offsets = [];
-        foreach (var (index, line) in File.ReadLines(path).Index().Where(l => !string.IsNullOrWhiteSpace(l.Item)))
-        {
-            if (line.Replace("\"", "").Split(',') is not [.. var name, var topic, var number, var position]
-                || !int.TryParse(number, out var partition) || !long.TryParse(position, out var offset))
-                throw new UserError(
-                    $"{path}:{index + 1}: must be topic,partition,offset or group,topic,partition,offset");
-            if (name is [] || Plain(string.Join(',', name)) == Plain(group))
-                offsets[new(topic.Trim(), partition)] = offset;
-        }
-        return offsets;
-
-        // A name is compared in the form that --export writes, without the quotes that Kafka's tool may add.
-        static string Plain(string name) => Printable.Of(name).Replace("\"", "");
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Reference.Broker.Cluster;
 using Reference.Hosting;
@@ -81,7 +82,9 @@ internal sealed class MoveFile
         if (!File.Exists(_path)) throw Wrong("there is no such file");
         try
         {
-            using var document = JsonDocument.Parse(File.ReadAllText(_path));
+            var json = Encoding.UTF8.GetBytes(File.ReadAllText(_path));
+            using var document = JsonDocument.Parse(json);
+            RefuseRepeatedKeys(json);
             var root = document.RootElement;
             if (Member(root, list) is not { ValueKind: JsonValueKind.Array } entries || entries.GetArrayLength() == 0)
                 throw Wrong($"it lists no {list}, as this does: {example}");
@@ -98,6 +101,20 @@ internal sealed class MoveFile
         catch (InvalidOperationException)
         {
             throw Wrong("one of its texts isn't valid Unicode");
+        }
+    }
+
+    /// <summary>Only the last value of a key counts, so two entries that share their braces would lose one.</summary>
+    private void RefuseRepeatedKeys(ReadOnlySpan<byte> json)
+    {
+        Stack<HashSet<string>> objects = [];
+        for (var reader = new Utf8JsonReader(json); reader.Read();)
+        {
+            if (reader.TokenType == JsonTokenType.StartObject) objects.Push([]);
+            if (reader.TokenType == JsonTokenType.EndObject) objects.Pop();
+            if (reader.TokenType == JsonTokenType.PropertyName && !objects.Peek().Add(reader.GetString()!))
+                throw Wrong($"line {json[..(int)reader.TokenStartIndex].Count((byte)'\n') + 1} repeats the key "
+                    + $"\"{reader.GetString()}\": write one list, and give each entry its own braces");
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed class ConfigsCommand
     private ChangedConfig[] ReadChanges(ParseResult parsed)
     {
         Dictionary<string, ChangedConfig> changes = [];
-        if (parsed.GetValue(_options.AddFile) is { } path && Properties.ReadFile(path) is var file)
+        if (parsed.GetValue(_options.AddFile) is { } path && Properties.ReadValidFile(path) is var file)
             foreach (var key in file.Keys) Note(_options.AddFile, key, file.FindEvenEmpty(key));
         foreach (var list in parsed.GetValue(_options.Add) ?? [])
             foreach (var (name, value) in UserChanges.PairsIn(_options.Add.Name, list, "key=value,other=[a,b]"))

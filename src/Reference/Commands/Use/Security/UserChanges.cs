@@ -48,7 +48,7 @@ internal sealed partial class UserChanges
 
     public void AddFile(string option, string path)
     {
-        var file = Properties.ReadFile(path);
+        var file = Properties.ReadValidFile(path);
         foreach (var key in file.Keys) Add($"{option} {path}", key, file.FindEvenEmpty(key)!);
     }
 

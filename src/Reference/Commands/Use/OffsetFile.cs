@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Reference.Hosting;
+using Reference.Replication.Groups;
+
+namespace Reference.Commands;
+
+/// <summary>The CSV file of <c>--reset-offsets --from-file</c>. A row without a group applies to every group.</summary>
+/// <remarks>Each refusal is a <see cref="UserError"/> that names the line.</remarks>
+internal sealed partial class OffsetFile
+{
+    private readonly string _path;
+    private readonly List<Row> _rows;
+
+    public OffsetFile(string path)
+    {
+        if (!File.Exists(_path = path)) throw new UserError($"--from-file {path}: this file doesn't exist");
+        _rows = [.. File.ReadLines(path).Index().Where(line => !string.IsNullOrWhiteSpace(line.Item.Replace(",", "")))
+            .Select(line => Parse(line.Index + 1, line.Item))];
+    }
+
+    /// <summary>The groups as the rows spell them.</summary>
+    public IEnumerable<string> Groups => _rows.Select(row => row.Group).OfType<string>();
+
+    /// <summary>Returns the offsets of each chosen group.</summary>
+    /// <param name="chosen">The groups on the command line.</param>
+    /// <param name="existing">The groups of the cluster.</param>
+    /// <param name="exists">Returns whether the cluster has a partition.</param>
+    /// <param name="warn">Is told of the rows of other groups. If it is null, they are refused.</param>
+    public Dictionary<string, Dictionary<TopicPartition, long>> OffsetsOf(
+        string[] chosen, IEnumerable<string> existing, Func<TopicPartition, bool> exists, Action<string>? warn)
+    {
+        var offsets = chosen.Distinct().ToDictionary(group => group, _ => new Dictionary<TopicPartition, long>());
+        var known = chosen.Union(existing).ToLookup(Printable.Of);
+        List<Row> others = [];
+        foreach (var row in _rows)
+        {
+            var named = row.Group is null ? chosen
+                : ReadingsOf(row.Group).Select(name => known[Printable.Of(name)]).FirstOrDefault(Enumerable.Any);
+            var groups = named?.Where(offsets.ContainsKey).ToList();
+            // A separator within a number makes topic,partition,offset look like the row of another group.
+            if ((groups is [_, ..] || row.Partition.Topic.All(char.IsAsciiDigit)) && !exists(row.Partition))
+                throw Wrong(row.Line, $"partition {row.Partition.Partition} of topic {row.Partition.Topic} doesn't "
+                    + "exist: see topics --describe, and write numbers without separators");
+            if (groups is null && (warn is null || chosen.Any(group => AreAlike(group, row.Group!))))
+                throw Wrong(row.Line, $"group '{row.Group}' doesn't exist: correct it, or name it with --group");
+            if (groups is null or []) others.Add(row);
+            foreach (var own in (groups ?? []).Select(group => offsets[group]))
+                if (!own.TryAdd(row.Partition, row.Offset) && own[row.Partition] != row.Offset)
+                    throw Wrong(row.Line, $"an earlier row has another offset for {row.Partition}: remove one of them");
+        }
+        if (others is [var first, ..] && others.Count == _rows.Count)
+            throw Wrong(first.Line, "neither this row nor any other is for a chosen group: correct --group");
+        foreach (var rows in others.GroupBy(row => row.Group))
+            warn?.Invoke(At(rows.First().Line, $"--group doesn't name '{rows.Key}', so its rows have no effect"));
+        return offsets;
+    }
+
+    private Row Parse(int line, string text) =>
+        RowPattern().Match(text) is { Success: true, Groups: var fields }
+        && int.TryParse(fields["partition"].Value, CultureInfo.InvariantCulture, out var partition)
+        && long.TryParse(fields["offset"].Value, CultureInfo.InvariantCulture, out var offset)
+        && fields["group"] is var group && !(group.Success && string.IsNullOrWhiteSpace(group.Value))
+            ? new(line, group.Success ? group.Value : null, new(fields["topic"].Value, partition), offset)
+            : throw Wrong(line, "must be topic,partition,offset or group,topic,partition,offset, with commas between "
+                + "the fields, only digits in the numbers, and no header");
+
+    /// <summary>Our <c>--export</c> writes a name as it is. Kafka's tool and spreadsheets may quote it, and people add
+    /// blanks.</summary>
+    private static string[] ReadingsOf(string field) => field.Trim() is ['"', .. var inner, '"']
+        ? [field, inner.Replace("\"\"", "\""), inner.Replace("\"\"", "\"").Trim()]
+        : [field, field.Trim()];
+
+    private static bool AreAlike(string a, string b) => LettersOf(a) is [_, ..] letters && letters == LettersOf(b);
+
+    /// <summary>Drops what a wrong case, encoding or invisible character changes in a name.</summary>
+    private static string LettersOf(string name) =>
+        string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToUpperInvariant();
+
+    private string At(int line, string text) => Printable.Of($"{_path}:{line}: {text}");
+
+    private UserError Wrong(int line, string why) => new(At(line, why));
+
+    [GeneratedRegex("""
+        ^ ((?<group>.*),)?
+        \s* ("\s*(?<topic>[^\s",]+)\s*" | (?<topic>[^\s",]+)) \s*,
+        \s* ("(?<partition>[^",]+)" | (?<partition>[^\s",]+)) \s*,
+        \s* ("(?<offset>[^",]+)" | (?<offset>[^\s",]+)) \s* $
+        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
+    private static partial Regex RowPattern();
+
+    private sealed record Row(int Line, string? Group, TopicPartition Partition, long Offset);
+}

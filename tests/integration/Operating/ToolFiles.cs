@@ -1,0 +1,79 @@
+using Reference.Commands;
+using Reference.Hosting;
+using Reference.Integration.Hosting;
+
+namespace Reference.Integration.Operating;
+
+/// <summary>A tool reads each row of a user's file, or names its line.</summary>
+public sealed class ToolFiles : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    [Theory]
+    [InlineData("billing", "orders,0,1200"), InlineData("billing", "billing ,orders,0,1200")]
+    [InlineData("billing", "\ufeff \"billing\" , \"orders\",\"0\",\"1200\"\r\n,,,\r\n")]
+    [InlineData("a,\"b\"", "a,\"b\",orders,0,1200"), InlineData("a,\"b\"", "\"a,\"\"b\"\"\",orders,0,1200")]
+    [InlineData("audit ", "audit ,orders,0,1200\naudit,orders,0,7"), InlineData("a\tb", @"a\tb,orders,0,1200")]
+    public void From_file_reads_rows_with_blanks_and_quotes(string group, string text) =>
+        Assert.Equal([1200], OffsetsOf(group, text, _ => { }));
+
+    [Theory]
+    [InlineData("orders,0,\"1,200\""), InlineData("orders,0,1,200"), InlineData("billing,orders,0,1,200")]
+    [InlineData("orders,0,1.200"), InlineData("orders;0;1200"), InlineData("topic,partition,offset")]
+    [InlineData("Billing,orders,0,5"), InlineData("billing\u200b,orders,0,5"), InlineData(",orders,0,5")]
+    [InlineData("orders,2,5"), InlineData("order,0,5"), InlineData("billing,orders,1,6"), InlineData("audit,0,1,200")]
+    public void From_file_refuses_a_row_by_its_line(string row) => Assert.Contains("file:2: ",
+        Assert.Throws<UserError>(() => OffsetsOf("billing", $"orders,1,5\n{row}", _ => { })).Message);
+
+    [Fact]
+    public void From_file_skips_another_group_only_with_a_warning_and_beside_a_group_that_was_named()
+    {
+        const string Text = "shipping,orders,0,7\nbilling,orders,0,5";
+        List<string> warnings = [];
+
+        Assert.Equal([5], OffsetsOf("billing", Text, warnings.Add));
+
+        Assert.Contains("file:1: --group doesn't name 'shipping'", Assert.Single(warnings));
+        Assert.Throws<UserError>(() => OffsetsOf("billing", Text, warn: null));
+        Assert.Throws<UserError>(() => OffsetsOf("audit", Text, warnings.Add));
+    }
+
+    [Fact]
+    public void A_JSON_file_with_two_entries_in_one_object_is_refused_by_its_line()
+    {
+        var path = FileWith("""
+            {"partitions":[{"topic":"a","partition":0,
+                            "topic":"b","partition":0}]}
+            """);
+
+        Assert.Contains("line 2 repeats", Assert.Throws<UserError>(() => MoveFile.ReadPartitions("", path)).Message);
+    }
+
+    [Theory, Trait("Tier", "Full"), InlineData("topics --list --command-config")]
+    [InlineData("configs --alter --entity-type topics --entity-name a --add-config-file")]
+    [InlineData("configs --alter --entity-type users --entity-name a --add-config-file")]
+    public async Task A_properties_file_with_a_malformed_escape_is_refused_by_its_line(string command)
+    {
+        var path = FileWith("producer_byte_rate=1\nclient.id=C:\\users");
+
+        var result = await Nodes.NodeFiles.TryRun(
+            $"{command} {path} --bootstrap-server 127.0.0.1:{ZooKeeper.Servers.Ports.Free()}");
+
+        Assert.Contains("file:2: ", result.StandardError);
+        Assert.NotEqual(0, result.ExitCode);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private long[] OffsetsOf(string group, string text, Action<string>? warn) =>
+    [
+        .. new OffsetFile(FileWith(text))
+            .OffsetsOf([group], ["audit"], p => p is { Topic: "orders", Partition: 0 or 1 }, warn)[group].Values,
+    ];
+
+    private string FileWith(string text)
+    {
+        File.WriteAllText(_folder.At("file"), text);
+        return _folder.At("file");
+    }
+}
