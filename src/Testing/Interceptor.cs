@@ -21,17 +21,17 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
         Api api, Message? request, Caller caller, Func<Message?, ValueTask<Message?>> respond)
     {
         if (caller.Listener == ServerSettings.PeerListener) return respond(null);
-        // A read-only request has waited for earlier responses. That wait counts towards the delays, which would
+        // A request may have waited for earlier responses. That wait counts towards the delays, which would
         // otherwise add up, and so does all time that the test skips after the request's arrival.
         var waitedMs = (SystemClock.Instance.NowUs - caller.ReceivedUs) / 1000;
         var shiftMs = cluster.Time.SkippedBefore(caller.ReceivedUs) - waitedMs;
         if (cluster.Versions.Refuse(api.Key, caller.Version) is { } refused)
-            return DeliverAsync(refused, fault: null, shiftMs, caller.Closed);
+            return DeliverAsync(refused, fault: null, shiftMs, caller);
         cluster.History.Add(new(node.Id, (KafkaRequest)api.Key, caller.Version, caller.ClientId,
             DateTimeOffset.FromUnixTimeMilliseconds(cluster.Time.WallMs)));
         var hit = cluster.Faults.Take(api, request);
         if (hit is var (fault, _)) log($"{Describe(fault)} {api.Key} of client {caller.ClientId}");
-        return DeliverAsync(respond(hit?.Refusal), hit?.Fault, shiftMs, caller.Closed);
+        return DeliverAsync(respond(hit?.Refusal), hit?.Fault, shiftMs, caller);
     }
 
     private static string Describe(RequestFault fault) => fault switch
@@ -45,7 +45,7 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
     /// </summary>
     /// <param name="shiftMs">Added to the system time at which the response is ready, to get the delay's start.</param>
     private async ValueTask<Message?> DeliverAsync(
-        ValueTask<Message?> responding, RequestFault? fault, long shiftMs, CancellationToken closed)
+        ValueTask<Message?> responding, RequestFault? fault, long shiftMs, Caller caller)
     {
         var response = await responding.ConfigureAwait(false);
         if (fault is { Error: null, Delay: null })
@@ -54,8 +54,10 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
             throw new OperationCanceledException();
         }
         if (response is null) return null;
-        await node.Delay.WaitAsync(clock, SystemClock.Instance.NowMs + shiftMs, fault?.Delay ?? default, closed)
-            .ConfigureAwait(false);
+        var delay =
+            node.Delay.WaitAsync(clock, SystemClock.Instance.NowMs + shiftMs, fault?.Delay ?? default, caller.Closed);
+        if (!delay.IsCompleted && caller.Place is var (order, entry)) order.NoteDelayed(entry);
+        await delay.ConfigureAwait(false);
         if (response is ApiVersionsResponse versions) cluster.Versions.ShowIn(versions);
         return response;
     }

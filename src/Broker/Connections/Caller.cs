@@ -32,8 +32,11 @@ public readonly record struct Caller(
     /// <summary>The size of the request on the wire.</summary>
     internal int RequestBytes { get; init; }
 
-    /// <summary>When the request arrived, on the broker's clock. A read-only request may begin much later.</summary>
+    /// <summary>When the request arrived, on the broker's clock. It may begin much later.</summary>
     internal long ReceivedUs { get; init; }
+
+    /// <summary>The request's place among those of its connection.</summary>
+    internal (RequestOrder Order, RequestOrder.Entry Entry)? Place { get; init; }
 
     /// <summary>Lets a quota hold back the connection's further requests.</summary>
     internal ConnectionPause? Pause { get; init; }

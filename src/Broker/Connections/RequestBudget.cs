@@ -7,7 +7,7 @@ public sealed class RequestBudget(int requests, long bytes)
     private readonly object _gate = new();
     private int _requests;
     private long _bytes;
-    private TaskCompletionSource? _room, _unused;
+    private TaskCompletionSource? _room;
 
     /// <summary>Whether the connection has no unfinished requests.</summary>
     public bool IsUnused
@@ -30,15 +30,6 @@ public sealed class RequestBudget(int requests, long bytes)
         }
     }
 
-    /// <summary>Waits until the connection has no unfinished requests.</summary>
-    internal Task WaitUntilUnusedAsync()
-    {
-        lock (_gate)
-            return _requests == 0
-                ? Task.CompletedTask
-                : (_unused = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-    }
-
     /// <summary>Counts a new request and its size in bytes towards the connection's limits.</summary>
     public void Take(int size)
     {
@@ -53,15 +44,13 @@ public sealed class RequestBudget(int requests, long bytes)
     /// connection's limits.</summary>
     public void Release(int size)
     {
-        TaskCompletionSource? room = null, unused = null;
+        TaskCompletionSource? room = null;
         lock (_gate)
         {
             _requests--;
             _bytes -= size;
             if (_requests < requests && _bytes < bytes) (room, _room) = (_room, null);
-            if (_requests == 0) (unused, _unused) = (_unused, null);
         }
         room?.SetResult();
-        unused?.SetResult();
     }
 }

@@ -11,9 +11,9 @@ namespace Reference.Broker.Connections;
 
 /// <summary>Processes the requests of one client connection. The responses are sent in the order of the
 /// requests.</summary>
-/// <remarks>Most requests that change something begin at once, even while earlier ones are in flight. A read-only
-/// request waits until all earlier responses have been sent or fit into a small send buffer. So a client that never
-/// reads its responses can't make the broker hold many large ones.</remarks>
+/// <remarks><see cref="RequestOrder"/> says when a write begins. A read waits until all earlier responses have been
+/// sent or fit into a small send buffer. So a client that never reads its responses can't make the broker hold many
+/// large ones.</remarks>
 public sealed class ServerConnection(
     ClientMemory.Client connection,
     IRequestHandler handler,
@@ -36,12 +36,12 @@ public sealed class ServerConnection(
     private readonly RequestBudget _budget = new(MaxRequestsInFlight, MaxBytesInFlight);
     private readonly CancellationTokenSource _closed = new();
     private readonly TaskCompletionSource _sendFailed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly RequestOrder _order = new();
     private readonly ConnectionPause _pause = new();
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
     private string _principal = connection.CertificateSubject is { } subject ? $"User:{subject}" : Caller.Anonymous;
     private long _weightOfTurn;
-    private bool _lastRunsAlone;
     private volatile bool _hasStoppedReading;
 
     /// <inheritdoc cref="Caller.Listener"/>
@@ -84,13 +84,13 @@ public sealed class ServerConnection(
     }
 
     /// <summary>Closes the connection if the client has neither sent nor read anything since the given time. A client
-    /// that only waits for a response stays connected, unless it has ended its stream, because then it may be gone.
-    /// </summary>
+    /// that only waits for a response stays connected, unless it may be gone: it has ended its stream, or a waiting
+    /// request keeps the broker from seeing that.</summary>
     [Rule("LIMIT-CONNECT-2")]
     public void AbortIfIdle(long sinceMs)
     {
-        if (connection.LastActiveMs > sinceMs || !(_budget.IsUnused || connection.HasUnread || _hasStoppedReading))
-            return;
+        var mayBeGone = _hasStoppedReading || _order.HasWaiting;
+        if (connection.LastActiveMs > sinceMs || !(_budget.IsUnused || connection.HasUnread || mayBeGone)) return;
         log.LogInformation(
             "{Remote}: closed, because the connection was idle for longer than connections.max.idle.ms allows",
             connection.Remote);
@@ -102,10 +102,15 @@ public sealed class ServerConnection(
     {
         if (connection.HasUnread) connection.Abort();
         else connection.Dispose();
+        _order.Close();
     }
 
     /// <summary>Closes the connection immediately.</summary>
-    public void Abort() => connection.Abort();
+    public void Abort()
+    {
+        connection.Abort();
+        _order.Close();
+    }
 
     private async Task<bool> EndsSoonAsync(Task sending)
     {
@@ -126,7 +131,11 @@ public sealed class ServerConnection(
                 if (login is null || await PassesAsync(login, frame).ConfigureAwait(false))
                 {
                     var reply = Read(frame);
-                    if (MustWait(reply)) await _budget.WaitUntilUnusedAsync().ConfigureAwait(false);
+                    if (reply.Order is { } entry && !await _order.EnterAsync(entry).ConfigureAwait(false))
+                    {
+                        reply.Request!.Dispose();
+                        return false;
+                    }
                     if (reply.Weight > 0 && Share.IsSpent) await Share.WaitForRoomAsync().ConfigureAwait(false);
                     if (!BriefWork.Is(reply.Request)) await SocketThreads.LeaveAsync();
                     Begin(reply);
@@ -151,17 +160,6 @@ public sealed class ServerConnection(
             log.LogError(e, "{Remote}: closed, because a request couldn't be read", connection.Remote);
         }
         return true;
-    }
-
-    /// <summary>Returns whether a request must wait for all earlier responses. Some writes take turns with other work,
-    /// so they could overtake their neighbours on the connection, or be overtaken.</summary>
-    [Rule("LIMIT-RESPONSE-1")]
-    private bool MustWait(Reply next)
-    {
-        var followsOneAlone = _lastRunsAlone;
-        _lastRunsAlone = next.Api.Key is ApiKey.DeleteRecords or ApiKey.DeleteGroups or ApiKey.AlterReplicaLogDirs
-            || next is { Api.Key: ApiKey.OffsetCommit, Header.Version: 0 };
-        return followsOneAlone || _lastRunsAlone;
     }
 
     /// <summary>While requests keep arriving, no read waits, so the connection would keep its thread.</summary>
@@ -210,7 +208,7 @@ public sealed class ServerConnection(
     private void Begin(Reply reply)
     {
         if (reply.Weight > 0) Share.Take(reply.Weight);
-        if (reply.Request is { } request && !IsReadOnly(reply.Api.Key))
+        if (reply.Request is { } request && !RequestOrder.IsReadOnly(reply.Api.Key))
             reply = reply with { Response = Handle(reply, request) };
         _budget.Take(reply.Bytes);
         _replies.Post(reply);
@@ -249,14 +247,15 @@ public sealed class ServerConnection(
         var bytes = frame.Bytes.Length;
         if (request is ProduceRequest) request.Hold(frame);
         else frame.Dispose();
-        var weight = IsReadOnly(api.Key) ? 0 : RequestWeight.Of(request, bytes, reader.Elements);
-        return new(api, header, null, request, bytes, receivedUs, Weight: weight);
+        var weight = RequestOrder.IsReadOnly(api.Key) ? 0 : RequestWeight.Of(request, bytes, reader.Elements);
+        return new(api, header, null, request, bytes, receivedUs, Weight: weight,
+            Order: RequestOrder.EntryOf(api.Key, header.Version, request));
     }
 
     /// <summary>A failure shows in the result, and ends the connection after the earlier responses.</summary>
     private ValueTask<Message?> Handle(Reply reply, Message request)
     {
-        var caller = CallerOf(reply.Header, reply.Bytes, reply.ReceivedUs);
+        var caller = CallerOf(reply.Header, reply.Bytes, reply.ReceivedUs) with { Place = (_order, reply.Order!) };
         try
         {
             return handler.Handle(reply.Api, request, caller);
@@ -276,17 +275,6 @@ public sealed class ServerConnection(
             ReceivedUs = receivedUs,
             Pause = _pause,
         };
-
-    /// <summary>Returns whether requests of the given type only read data. The broker starts a read-only request only
-    /// after it has completed the connection's earlier requests.</summary>
-    [Rule("LIMIT-RESPONSE-1")]
-    private static bool IsReadOnly(ApiKey key) =>
-        key is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.OffsetFetch
-            or ApiKey.OffsetForLeaderEpoch or ApiKey.DescribeGroups or ApiKey.ListGroups or ApiKey.DescribeConfigs
-            or ApiKey.ApiVersions or ApiKey.DescribeLogDirs or ApiKey.DescribeCluster or ApiKey.DescribeProducers
-            or ApiKey.DescribeTransactions or ApiKey.ListTransactions or ApiKey.ListPartitionReassignments
-            or ApiKey.DescribeAcls or ApiKey.DescribeClientQuotas or ApiKey.DescribeUserScramCredentials
-            or ApiKey.ListConfigResources or ApiKey.DescribeTopicPartitions or ApiKey.DescribeQuorum;
 
     private async Task SendAllAsync()
     {
@@ -334,9 +322,9 @@ public sealed class ServerConnection(
             log.LogError(e, "{Remote}: closed, because the request {Api} {Version} failed",
                 connection.Remote, reply.Api.Key, reply.Header.Version);
         }
-        Release(reply);
         if (reply.Answer is null) await FlushAsync(writer).ConfigureAwait(false);       // the responses before it
         End();
+        Release(reply);     // last, so that no write that waits behind it begins
         return false;
     }
 
@@ -379,6 +367,7 @@ public sealed class ServerConnection(
         reply.Request?.Dispose();
         if (reply.Weight > 0) Share.Release(reply.Weight);
         _budget.Release(reply.Bytes);
+        if (reply.Order is { } entry) _order.Leave(entry);
     }
 
     /// <param name="Api">The kind of the request.</param>
@@ -391,6 +380,7 @@ public sealed class ServerConnection(
     /// <param name="Answer">The response, or null while it isn't ready.</param>
     /// <param name="IsBare">Whether only the response's token is sent, as in a login after handshake 0.</param>
     /// <param name="Weight">The <see cref="RequestWeight"/>.</param>
+    /// <param name="Order">Null if there is no <paramref name="Request"/>.</param>
     private sealed record Reply(
         Api Api,
         RequestHeader Header,
@@ -400,5 +390,6 @@ public sealed class ServerConnection(
         long ReceivedUs,
         Message? Answer = null,
         bool IsBare = false,
-        long Weight = 0);
+        long Weight = 0,
+        RequestOrder.Entry? Order = null);
 }

@@ -35,6 +35,10 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     /// <inheritdoc/>
     public bool IsCompleted { get; private set; }
 
+    /// <summary>A transaction's batch may wait for its verification. Even without acks, the request must last until the
+    /// append, or the connection's EndTxn could overtake it.</summary>
+    private Acks AwaitedAcks => request is { Acks: 0, TransactionalId: not null } ? Acks.Leader : (Acks)request.Acks;
+
     /// <summary>Checks all batches on the caller's thread, so that the event loop never handles a bad batch.</summary>
     /// <returns>Whether at least one batch is good. Otherwise <see cref="Response"/> is ready.</returns>
     public bool Check()
@@ -135,7 +139,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     private void Append(HostedPartition partition, Records records, ProducePartitionResult result)
     {
         var token = host.NextToken();
-        if (request.Acks != (short)Acks.None)
+        if (AwaitedAcks != Acks.None)
         {
             _waiting[token] = (partition, result, records);
             host.ExpectAppendResult(token, this);
@@ -155,7 +159,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     [Rule("LIMIT-QUEUE-2")]
     private void Offer(HostedPartition partition, long token, Records records, ProducePartitionResult result)
     {
-        var acks = (Acks)request.Acks;
+        var acks = AwaitedAcks;
         var justRefused = host.Refusals.Take(caller.Connection, partition.Id, partition.TopicId);
         // A closed connection's refusals are forgotten, so this comes second.
         if (acks != Acks.None && caller.Closed.IsCancellationRequested)

@@ -102,6 +102,9 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
             ? ConnectionTo(address)
             : throw new IOException($"the cluster's metadata doesn't list broker {broker}");
 
+    /// <summary>Returns another client that already knows the brokers.</summary>
+    internal ClusterClient WithOwnConnections() => new(network, clock, bootstrap, clientId) { _brokers = Brokers };
+
     /// <summary>Returns a connection to the cluster's controller.</summary>
     /// <exception cref="IOException">No controller is known, or the controller can't be reached.</exception>
     public async Task<KafkaConnection> ConnectionToController()

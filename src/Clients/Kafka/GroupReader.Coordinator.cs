@@ -10,6 +10,8 @@ namespace Reference.Clients.Kafka;
 /// <summary>This part of the class finds the coordinator, and sends the requests of the classic protocol.</summary>
 public sealed partial class GroupReader
 {
+    private volatile Task _rebalanceResponse = Task.CompletedTask;
+
     /// <summary>Sends a request to the group's coordinator, and handles the response. If the coordinator can't be
     /// reached, this consumer looks up which broker is the coordinator now.</summary>
     private async Task AskCoordinator(Func<Task<ConsumerInput>> ask)
@@ -37,6 +39,7 @@ public sealed partial class GroupReader
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         var asked = (await Coordinator().ConfigureAwait(false)).Send(api, request);
+        _rebalanceResponse = asked;
         var timeoutMs = (long)_membership.MaxPollMs + _membership.SessionTimeoutMs;
         return await _coordination.WithTimeout(asked, timeoutMs).ConfigureAwait(false);
     }
@@ -114,7 +117,9 @@ public sealed partial class GroupReader
     {
         try
         {
-            var connection = await Coordinator().ConfigureAwait(false);
+            // On the usual connection, the request would wait for the end of the rebalance.
+            using var own = _rebalanceResponse.IsCompleted ? null : _coordination.WithOwnConnections();
+            var connection = await (own?.ConnectionTo(_coordinator) ?? Coordinator()).ConfigureAwait(false);
             var asked = connection.Send(api, request);
             await _coordination.WithTimeout(asked, _membership.HeartbeatMs).ConfigureAwait(false);
         }

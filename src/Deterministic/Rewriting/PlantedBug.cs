@@ -133,6 +133,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.Partitions.PendingDelete", "TryComplete", "WhenBatchDone"),
         LeftOut("kept-slot", "A closed connection still counts for max.connections.per.ip.",
             "Broker.Connections.KafkaServer/<AdmitAsync>", "MoveNext", "Remove"),
+        LeftOut("overtaken-request", "A write begins while its connection's earlier requests are still in flight.",
+            "Broker.Connections.RequestOrder", "TryEnter", "MustFollow"),
         new("repeated-add", "Each partition joins a transaction by itself, and a retry queues behind its first try.",
             "Reference.Broker.Transactions.TransactionApis", nameof(Mistakes.SendAsync)),
     ];

@@ -33,4 +33,8 @@ internal static class HostProperties
     [Rule("LIMIT-INV-9")]
     public static readonly Property OverloadPasses =
         new("LIMIT-INV-9", "a cluster works off a burst of requests, and expels no healthy member meanwhile");
+
+    [Rule("LIMIT-INV-10")]
+    public static readonly Property RequestsTakeEffectInOrder =
+        new("LIMIT-INV-10", "the requests that a client pipelines on one connection take effect in order");
 }

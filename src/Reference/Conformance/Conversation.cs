@@ -41,7 +41,7 @@ internal abstract class Conversation(Run run)
             foreach (var step in run.Script.Steps)
             {
                 (_step, _draws, HasSlipped) = (step, run.Script.DrawsOf(step), false);
-                await StepAsync();
+                await (step == Script.ClosingStep ? ClosingStepAsync() : StepAsync());
             }
         }
         catch (ConversationEnded)
@@ -62,6 +62,9 @@ internal abstract class Conversation(Run run)
     }
 
     protected abstract Task StepAsync();
+
+    /// <inheritdoc cref="Script.ClosingStep"/>
+    protected virtual Task ClosingStepAsync() => Task.CompletedTask;
 
     /// <summary>Deletes what the run has created, and closes its connections.</summary>
     protected abstract Task CleanUpAsync();

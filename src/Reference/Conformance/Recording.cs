@@ -9,7 +9,10 @@ namespace Reference.Conformance;
 internal sealed record Recording(int Format, string Protocol, int Seed, Survey Survey,
     SortedDictionary<int, ImmutableArray<Exchange>> Conversations)
 {
-    public const int CurrentFormat = 1;
+    public const int CurrentFormat = 2;
+
+    /// <summary>The conversations of format 1 have no closing step.</summary>
+    public int LastStep => Format == 1 ? Script.ClosingStep - 1 : Script.ClosingStep;
 
     public static Recording Load(string path)
     {
@@ -20,7 +23,7 @@ internal sealed record Recording(int Format, string Protocol, int Seed, Survey S
             {
                 { Format: > CurrentFormat } =>
                     throw new UserError($"{path} is from a later release. Use that release, or record it again."),
-                { Format: CurrentFormat, Protocol: "kafka" or "zookeeper" } read when read.IsWhole() => read,
+                { Format: >= 1, Protocol: "kafka" or "zookeeper" } read when read.IsWhole() => read,
                 _ => throw new InvalidDataException(),
             };
         }

@@ -7,7 +7,10 @@ namespace Reference.Conformance;
 /// when others are left out.</summary>
 internal sealed record Script(int Seed, int Number, ImmutableArray<int> Steps)
 {
-    private const int Length = 30;
+    /// <summary>The last step, which needs none of the others.</summary>
+    public const int ClosingStep = 30;
+
+    private const int Length = ClosingStep + 1;
 
     public Script(int seed, int number) : this(seed, number, [.. Enumerable.Range(0, Length)])
     {

@@ -2,6 +2,7 @@ using Reference.Broker.Connections;
 using Reference.Clients.ZooKeeper;
 using Reference.Integration.Storage;
 using Reference.Integration.ZooKeeper.Client;
+using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using Blob = Reference.Coordination.Blob;
@@ -27,6 +28,49 @@ public sealed class WideRequests : ConfiguredCluster
 
         Assert.Equal(Many(2000, i => (long)i), (await wide).Topics[0].Partitions.Select(result => result.BaseOffset));
         Assert.Equal(2000, next.BaseOffset);
+    }
+
+    [Theory, Trait("Rule", "LIMIT-RESPONSE-1"), InlineData(-1), InlineData(0)]
+    public async Task An_EndTxn_commits_all_batches_of_its_connections_wide_Produce_requests(short acks)
+    {
+        const int Partitions = 20, Requests = 30;
+        Limits = new() { LogsWithoutJournal = 0 };
+        var broker = await Start(1, "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
+            "transaction.state.log.num.partitions=1");
+        await TryCreate(broker, new() { Name = "t", PartitionCount = Partitions, ReplicationFactor = 1 });
+        await broker.Send(Apis.FindCoordinator, new() { Key = "x", KeyType = 1 }, version: 3);
+        InitProducerIdResponse producer = new();
+        await Until(async () => (producer = await broker.Send(Apis.InitProducerId,
+            new() { TransactionalId = "x", TransactionTimeoutMs = 600_000 })).Error == ErrorCode.None);
+        var (id, epoch) = (producer.ProducerId, producer.ProducerEpoch);
+        TopicPartitions all = new() { Name = "t", Partitions = Many(Partitions, i => i) };
+        await broker.Send(Apis.AddPartitionsToTxn,
+            new() { TransactionalId = "x", ProducerId = id, ProducerEpoch = epoch, Topics = [all] });
+
+        var produced = Many(Requests, ProduceToAll);
+        var ended = await broker.Send(Apis.EndTxn,
+            new() { TransactionalId = "x", ProducerId = id, ProducerEpoch = epoch, Committed = true });
+        await Task.WhenAll(produced);
+
+        Assert.Equal(ErrorCode.None, ended.Error);
+        Assert.All((await broker.Send(Apis.DescribeProducers, new() { Topics = [all] })).Topics[0].Partitions,
+            partition => Assert.Equal(Requests - 1, Assert.Single(partition.Producers).LastSequence));
+
+        Task ProduceToAll(int sequence)
+        {
+            using var builder = new BatchBuilder(bytes: 0);
+            builder.Add(key: null, value: [], [], Clock.WallMs);
+            Records batch = new(builder.SealTransactional(Compression.None, new(id, epoch, sequence)).ToArray());
+            var batches = Many(Partitions, i => new ProducePartition { Index = i, Records = batch });
+            ProduceRequest request = new()
+            {
+                TransactionalId = "x",
+                Acks = acks,
+                TimeoutMs = 60_000,
+                Topics = [new() { Name = "t", Partitions = batches }],
+            };
+            return acks == 0 ? broker.SendWithoutAcks(request) : broker.Send(Apis.Produce, request);
+        }
     }
 
     [Fact, Trait("Rule", "LIMIT-RESPONSE-1")]
@@ -62,22 +106,24 @@ public sealed class WideRequests : ConfiguredCluster
             .Topics[0].Partitions[0].Error;
     }
 
-    [Fact, Trait("Rule", "LIMIT-RESPONSE-1")]
-    public async Task An_OffsetCommit_of_version_0_does_not_overtake_its_connections_wide_one()
+    [Theory, Trait("Rule", "LIMIT-RESPONSE-1"), InlineData(0), InlineData(7)]
+    public async Task An_OffsetCommit_does_not_overtake_its_connections_wide_one(short version)
     {
         Limits = new() { LogsWithoutJournal = 0 };
         var broker = await Start(1);
         await TryCreate(broker, new() { Name = "t", PartitionCount = 401, ReplicationFactor = 1 });
+        await broker.Send(Apis.FindCoordinator, new() { Key = "g" }, version: 3);
+        await Until(async () => (await Commit([new()])).Topics[0].Partitions[0].Error == ErrorCode.None);
 
         await Task.WhenAll(Commit(Many(401, i => new OffsetCommitPartition { Index = 400 - i, Offset = 1 })),
             Commit([new() { Offset = 2 }]));
 
         var fetched = await broker.Send(Apis.OffsetFetch,
-            new() { GroupId = "g", Topics = [new() { Name = "t", Partitions = [0] }] }, version: 0);
+            new() { GroupId = "g", Topics = [new() { Name = "t", Partitions = [0] }] }, version);
         Assert.Equal(2, fetched.Topics[0].Partitions[0].Offset);
 
-        Task Commit(OffsetCommitPartition[] offsets) => broker.Send(Apis.OffsetCommit,
-            new() { GroupId = "g", Topics = [new() { Name = "t", Partitions = offsets }] }, version: 0);
+        Task<OffsetCommitResponse> Commit(OffsetCommitPartition[] offsets) => broker.Send(Apis.OffsetCommit,
+            new() { GroupId = "g", Topics = [new() { Name = "t", Partitions = offsets }] }, version);
     }
 
     [Fact, Trait("Rule", "LIMIT-RESPONSE-1")]

@@ -7,7 +7,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests a port whose handler answers DeleteGroups only when the test says so.</summary>
+/// <summary>Tests a port whose handler answers OffsetCommit only when the test says so.</summary>
 public sealed class Backlogs : IRequestHandler
 {
     private readonly Channel<TaskCompletionSource<Message?>> _begun =
@@ -23,14 +23,14 @@ public sealed class Backlogs : IRequestHandler
         _ = server.RunAsync();
         using var greedy = await ClusterSteps.ConnectAsync(port);
         using var other = await ClusterSteps.ConnectAsync(port);
-        DeleteGroupsRequest wide = new() { Groups = [.. Enumerable.Repeat("g", 5000)] };
+        OffsetCommitRequest wide = new() { Topics = [.. Enumerable.Repeat(new OffsetCommitTopic(), 5000)] };
 
-        foreach (var response in Enumerable.Range(0, 20).Select(_ => greedy.Send(Apis.DeleteGroups, wide)).ToList())
+        foreach (var response in Enumerable.Range(0, 20).Select(_ => greedy.Send(Apis.OffsetCommit, wide)).ToList())
         {
             var oldest = await _begun.Reader.ReadAsync();
             await other.Send(Apis.Heartbeat, new());
             Assert.Equal(0, _begun.Reader.Count);
-            oldest.SetResult(new DeleteGroupsResponse());
+            oldest.SetResult(new OffsetCommitResponse());
             await response;
         }
     }

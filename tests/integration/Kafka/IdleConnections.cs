@@ -61,6 +61,21 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
         Assert.Equal("late", (await response).MemberId);
     }
 
+    [Fact, Trait("Rule", "LIMIT-CONNECT-2")]
+    public async Task A_request_that_waits_behind_a_JoinGroup_does_not_keep_a_silent_connection_open()
+    {
+        using var silent = await ConnectAsync();
+        var sent = Task.WhenAll(silent.Send(Apis.JoinGroup, new()), silent.Send(Apis.Heartbeat, new()));
+
+        await Operating.Operator.Until(() =>
+        {
+            _clock.Advance(MaxIdleMs);
+            return Task.FromResult(sent.IsCompleted);
+        });
+
+        await Assert.ThrowsAsync<IOException>(() => sent);
+    }
+
     private Task<KafkaConnection> ConnectAsync() =>
         KafkaConnection.ConnectAsync(TcpNetwork.Instance, "127.0.0.1", _port, "test", default);
 }

@@ -75,6 +75,10 @@ public class HostPropertiesTests
     public void What_a_broker_leaves_behind_is_found(string bug, string finding) => Assert.Contains(finding,
         FirstFinding(Visited(Visiting.CarelessProducer, bug) with { Minutes = 1, HasTwoLogDirs = true }));
 
+    [Fact, Trait("Rule", "LIMIT-INV-10"), Trait("Rule", "LIMIT-RESPONSE-1"), Trait("Tier", "Full")]
+    public void An_EndTxn_that_overtakes_its_connections_Produce_requests_is_found() =>
+        Assert.Matches("^LIMIT-INV-10.*EndTxn", FirstFinding(Visited(Visiting.CarelessProducer, "overtaken-request")));
+
     [Fact, Trait("Rule", "LIMIT-INV-9"), Trait("Rule", "TXN-ADD-2"), Trait("Tier", "Nightly")]
     public void Retries_of_AddPartitionsToTxn_that_feed_an_overload_are_found()
     {

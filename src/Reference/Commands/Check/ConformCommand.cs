@@ -179,6 +179,7 @@ internal sealed class ConformCommand
 
     private IEnumerable<Script> Scripts(ParseResult parsed, Protocol protocol, int seed, Recording? recording)
     {
+        var lastStep = recording?.LastStep ?? Script.ClosingStep;
         if (parsed.GetValue(_case) is { } text)
         {
             Refuse(parsed, _case.Name, _seed, _conversations, _theme, _record);
@@ -186,7 +187,7 @@ internal sealed class ConformCommand
                 ?? throw new UserError($"--case {text}: must look like 1:17:0,4,9. Copy it from a report.");
             return recording is null || (script.Seed == seed && recording.Conversations.ContainsKey(script.Number)
                 && script.Steps.Length == script.Steps[^1] + 1)
-                ? [script]
+                ? [script.Through(lastStep)]
                 : throw new UserError($"--case {text}: the recording doesn't have it. Name the server instead.");
         }
         var count = parsed.GetValue(_conversations) ?? recording?.Conversations.Count ?? DefaultConversations;
@@ -197,7 +198,7 @@ internal sealed class ConformCommand
             .Where(number => theme is null || themes[number % themes.Length] == theme)
             // The simple themes come first, in case a later one brings the server down.
             .Take(count).Chunk(themes.Length * 10).SelectMany(some => some.OrderBy(number => number % themes.Length))
-            .Select(number => new Script(seed, number));
+            .Select(number => new Script(seed, number).Through(lastStep));
     }
 
     private INetwork NetworkOf(ParseResult parsed)

@@ -1,0 +1,134 @@
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Connections;
+
+/// <summary>Makes a connection's requests take effect in order. A request begins once all earlier ones have been
+/// answered, unless this class lists an exception for it.</summary>
+[Rule("LIMIT-RESPONSE-1")]
+internal sealed class RequestOrder
+{
+    private readonly List<Entry> _unanswered = [];
+    private (Entry Entry, TaskCompletionSource<bool> MayBegin)? _waiting;
+    private bool _isClosed;
+
+    /// <summary>While a request waits, the connection isn't read, so nobody notices if its client has gone.</summary>
+    public bool HasWaiting
+    {
+        get
+        {
+            lock (_unanswered) return _waiting is not null;
+        }
+    }
+
+    /// <summary>These requests begin only when their response is the next to be sent. So they needn't wait here, and
+    /// the connection reads on behind them.</summary>
+    public static bool IsReadOnly(ApiKey key) =>
+        key is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.OffsetFetch
+            or ApiKey.OffsetForLeaderEpoch or ApiKey.DescribeGroups or ApiKey.ListGroups or ApiKey.DescribeConfigs
+            or ApiKey.ApiVersions or ApiKey.DescribeLogDirs or ApiKey.DescribeCluster or ApiKey.DescribeProducers
+            or ApiKey.DescribeTransactions or ApiKey.ListTransactions or ApiKey.ListPartitionReassignments
+            or ApiKey.DescribeAcls or ApiKey.DescribeClientQuotas or ApiKey.DescribeUserScramCredentials
+            or ApiKey.ListConfigResources or ApiKey.DescribeTopicPartitions or ApiKey.DescribeQuorum
+            or ApiKey.ConsumerGroupDescribe;
+
+    /// <summary>Lists the writes that may be in flight together with others of the same API.</summary>
+    public static Entry EntryOf(ApiKey key, short version, Message request) => request switch
+    {
+        // ProduceTurns keeps their order. But a transaction's batch may wait for its verification, and a batch with
+        // another transactional id would overtake it.
+        ProduceRequest produce => new(key, Overlap.WithSameSubject, produce.TransactionalId),
+        // The coordinators' event loop keeps their order. Version 0 writes znodes instead.
+        OffsetCommitRequest when version > 0 => new(key, Overlap.WithSameSubject),
+        // A broker sends these for all its producers over one connection.
+        WriteTxnMarkersRequest { Markers: [var one] } => new(key, Overlap.WithOtherSubjects, one.ProducerId),
+        AddPartitionsToTxnRequest { Transactions: [var one] } =>
+            new(key, Overlap.WithOtherSubjects, one.TransactionalId),
+        // Each waits for replicated writes, and one client may send them for thousands of producers or groups.
+        InitProducerIdRequest { TransactionalId: { } id } => new(key, Overlap.WithOtherSubjects, id),
+        ConsumerGroupHeartbeatRequest heartbeat => new(key, Overlap.WithOtherSubjects, heartbeat.GroupId),
+        _ => new(key, Overlap.Never),
+    };
+
+    /// <summary>Waits until the connection's next request may begin. Returns false if the broker has closed the
+    /// connection instead.</summary>
+    public ValueTask<bool> EnterAsync(Entry next)
+    {
+        lock (_unanswered)
+        {
+            if (_isClosed) return new(false);
+            if (TryEnter(next)) return new(true);
+            _waiting = (next, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            return new(_waiting.Value.MayBegin.Task);
+        }
+    }
+
+    public void Leave(Entry answered)
+    {
+        lock (_unanswered) _unanswered.Remove(answered);
+        AdmitWaiting();
+    }
+
+    /// <summary>Notes that a request has taken effect, but that a test delays its response. Later writes then wait
+    /// neither for it, nor for the reads that it holds up.</summary>
+    public void NoteDelayed(Entry done)
+    {
+        lock (_unanswered) done.IsDelayed = true;
+        AdmitWaiting();
+    }
+
+    public void Close()
+    {
+        TaskCompletionSource<bool>? mayBegin;
+        lock (_unanswered) (mayBegin, _waiting, _isClosed) = (_waiting?.MayBegin, null, true);
+        mayBegin?.SetResult(false);
+    }
+
+    private void AdmitWaiting()
+    {
+        TaskCompletionSource<bool>? mayBegin = null;
+        lock (_unanswered)
+            if (_waiting is { } next && TryEnter(next.Entry)) (mayBegin, _waiting) = (next.MayBegin, null);
+        mayBegin?.SetResult(true);
+    }
+
+    private bool TryEnter(Entry next)
+    {
+        var passesReads = false;
+        if (!IsReadOnly(next.Key))
+            foreach (var earlier in _unanswered)
+            {
+                if (earlier.IsDelayed) passesReads = true;
+                else if (!(passesReads && IsReadOnly(earlier.Key)) && MustFollow(next, earlier)) return false;
+            }
+        _unanswered.Add(next);
+        return true;
+    }
+
+    private static bool MustFollow(Entry next, Entry earlier)
+    {
+        // The fetch may be waiting for these very records.
+        if ((earlier.Key, next.Key) is (ApiKey.Fetch, ApiKey.Produce)) return false;
+        return earlier.Key != next.Key || (earlier.Overlap, next.Overlap) switch
+        {
+            (Overlap.WithSameSubject, Overlap.WithSameSubject) => !Equals(earlier.Subject, next.Subject),
+            (Overlap.WithOtherSubjects, Overlap.WithOtherSubjects) => Equals(earlier.Subject, next.Subject),
+            _ => true,
+        };
+    }
+
+    /// <summary>With which requests of its own API a request may be in flight.</summary>
+    internal enum Overlap { Never, WithSameSubject, WithOtherSubjects }
+
+    internal sealed class Entry(ApiKey key, Overlap overlap, object? subject = null)
+    {
+        public ApiKey Key => key;
+
+        public Overlap Overlap => overlap;
+
+        /// <summary>The producer or group that the request is about, if that matters.</summary>
+        public object? Subject => subject;
+
+        public bool IsDelayed { get; set; }
+    }
+}

@@ -1,0 +1,160 @@
+using System.Net;
+using Reference.Chaos;
+using Reference.Clients.Kafka;
+using Reference.Deterministic.Watching;
+using Reference.Hosting;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Deterministic.Visitors;
+
+/// <summary>Sends wide and narrow requests on one connection without waiting for their responses, and checks that they
+/// take effect in order. Partition 0 gets no transaction, so that its end counts the batches.</summary>
+internal sealed class Pipeliner(Visit visit, ClusterClient cluster)
+{
+    private const string Name = $"{OddRequests.Prefix}-pipelined";
+    private const int Depth = 5, TimeoutMs = 30_000, CreationMs = 1000, Latest = -1;
+    private const sbyte TransactionKey = 1;
+
+    // In these versions, a batch waits until its partition has joined the transaction, and a late one is fenced.
+    private const short AddingProduce = 12, RaisingEnd = 5;
+
+    // The larger width exceeds a turn of the partitions' event loop.
+    private readonly int[] _sequences = new int[visit.Random.Next(8) == 0 ? 300 : 8];
+    private readonly CorkedLink _link = new(visit.Access.Network);
+
+    public async Task CheckAsync()
+    {
+        try
+        {
+            var coordinator = await cluster.AskOnceAsync(
+                1, Apis.FindCoordinator, new() { Key = Name, KeyType = TransactionKey }, TimeoutMs);
+            AdminClient.ThrowIfError(coordinator.Error, Name);
+            await new AdminClient(cluster).CreateTopicsAsync(TopicOn(coordinator.NodeId));
+            await visit.Access.Clock.Delay(CreationMs, default);
+            using var broker =
+                await InTime(KafkaConnection.ConnectAsync(_link, coordinator.Host, coordinator.Port, Name, default));
+            await CommitAsync(broker);
+            await CountAsync(broker);
+        }
+        catch (Exception e) when (e is KafkaException or IOException)
+        {
+            // A folder stalls, or an operator's last change is under way. Other clients check the recovery.
+        }
+    }
+
+    private CreatableTopic TopicOn(int broker) => new()
+    {
+        Name = Name,
+        Assignments = [.. _sequences.Select((_, i) => new ReplicaAssignment { Index = i, BrokerIds = [broker] })],
+    };
+
+    private async Task CommitAsync(KafkaConnection broker)
+    {
+        var producer = await InTime(
+            broker.Send(Apis.InitProducerId, new() { TransactionalId = Name, TransactionTimeoutMs = 10 * TimeoutMs }));
+        AdminClient.ThrowIfError(producer.Error, Name);
+        var (id, epoch) = (producer.ProducerId, producer.ProducerEpoch);
+
+        _link.Cork();
+        var produced = Widths().ConvertAll(width => Produce(broker, width, producer));
+        var ended = broker.Send(Apis.EndTxn,
+            new() { TransactionalId = Name, ProducerId = id, ProducerEpoch = epoch, Committed = true },
+            RaisingEnd);
+        await _link.UncorkAsync();
+        var error = (await InTime(ended)).Error;
+        List<ProducePartitionResult> results = [];
+        foreach (var response in produced) results.AddRange((await response).Topics[0].Partitions);
+        if (error is ErrorCode.ConcurrentTransactions or ErrorCode.InvalidTxnState
+            && results.TrueForAll(result => result.Error == ErrorCode.None))
+            Report($"EndTxn got {error}, although all batches that were sent before it succeeded");
+        AdminClient.ThrowIfError(error, Name);
+        // A stalled folder or a new leader would give other errors.
+        if (results.Count(result => result.Error is ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable
+                or ErrorCode.InvalidProducerEpoch) is > 0 and var refused)
+            Report($"EndTxn committed without {refused} of the {results.Count} batches that were sent before it");
+    }
+
+    private async Task CountAsync(KafkaConnection broker)
+    {
+        ListOffsetsRequest end =
+            new() { Topics = [new() { Name = Name, Partitions = [new() { Timestamp = Latest }] }] };
+        _link.Cork();
+        var sent = Widths().ConvertAll(width => (Produce(broker, width), broker.Send(Apis.ListOffsets, end)));
+        await _link.UncorkAsync();
+        foreach (var (earlier, (produced, listed)) in sent.Index())
+        {
+            AdminClient.ThrowIfError((await InTime(produced)).Topics[0].Partitions[^1].Error, Name);
+            var found = (await InTime(listed)).Topics[0].Partitions[0];
+            AdminClient.ThrowIfError(found.Error, Name);
+            if (found.Offset != earlier + 1) Report($"ListOffsets behind {earlier + 1} batches counts {found.Offset}");
+        }
+    }
+
+    private List<int> Widths() =>
+        [.. Enumerable.Range(0, Depth).Select(n => n > 0 && visit.Random.Next(2) == 0 ? 1 : _sequences.Length - 1)];
+
+    private Task<ProduceResponse> Produce(KafkaConnection broker, int width, InitProducerIdResponse? producer = null)
+    {
+        var batches = Enumerable.Range(producer is null ? 0 : 1, width).Reverse().Select(index =>
+        {
+            using var batch = new BatchBuilder(bytes: 0);
+            batch.Add(key: null, value: [], [], visit.Access.Clock.WallMs);
+            var bytes = producer is null ? batch.Seal(Compression.None) : batch.SealTransactional(
+                Compression.None, new(producer.ProducerId, producer.ProducerEpoch, _sequences[index]++));
+            return new ProducePartition { Index = index, Records = new(bytes.ToArray()) };
+        });
+        return broker.Send(Apis.Produce, new()
+        {
+            TransactionalId = producer is null ? null : Name,
+            Acks = -1,
+            TimeoutMs = TimeoutMs,
+            Topics = [new() { Name = Name, Partitions = [.. batches] }],
+        }, AddingProduce);
+    }
+
+    private Task<T> InTime<T>(Task<T> response) => cluster.WithTimeout(response, TimeoutMs);
+
+    private void Report(string what) => visit.Checker.Report(HostProperties.RequestsTakeEffectInOrder.BrokenBy(what));
+
+    /// <summary>One connection that can gather requests into one write. Code takes no simulated time, so a broker would
+    /// otherwise be nearly done with each before the next arrives.</summary>
+    private sealed class CorkedLink(INetwork network) : INetwork, IConnection
+    {
+        private IConnection _connection = null!;
+        private List<byte>? _held;
+
+        public IPEndPoint Remote => _connection.Remote;
+
+        public void Cork() => _held = [];
+
+        public ValueTask UncorkAsync()
+        {
+            (var held, _held) = (_held!.ToArray(), null);
+            return _connection.WriteAsync(held, default);
+        }
+
+        public async Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
+        {
+            _connection = await network.ConnectAsync(host, port, cancellation);
+            return this;
+        }
+
+        public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+        {
+            if (_held is null) return _connection.WriteAsync(bytes, cancellation);
+            _held.AddRange(bytes.Span);
+            return default;
+        }
+
+        public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
+            _connection.ReadAsync(buffer, cancellation);
+
+        public IListener Listen(IPEndPoint endpoint) => network.Listen(endpoint);
+
+        public void Abort() => _connection.Abort();
+
+        public void Dispose() => _connection.Dispose();
+    }
+}
