@@ -94,11 +94,6 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         else _watched[partition] = null;        // The request names it twice.
     }
 
-    /// <summary>Spares a wide request a look at all its partitions, if the one that has changed offers nothing.
-    /// </summary>
-    internal bool MayGainFrom(HostedPartition changed) => _watched.Count <= BriefWork.MaxPartitions || _awaitsJob
-        || _watched.GetValueOrDefault(changed) is not { } wanted || HasNews(wanted);
-
     private FetchTerms Terms()
     {
         var brokerEpoch = long.TryParse(request.RackId, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
@@ -142,12 +137,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         if (!mustAnswer && !MayHaveEnough()) return false;
         var response = new FetchResponse { SessionId = _session.Id };
         var slices = new Slices(host, caller.Memory);
-        var wanted = IsFollower ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
-        var limit = caller.IsThrottled ? 0 : caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
-        var bytes = Read(response, slices, limit, out var isUrgent);
-        var isDue = bytes == 0 && _awaitsJob
-            ? _hasExpired || _hasError
-            : mustAnswer || FetchRules.Standard.IsEnough(bytes, request.MinBytes, limit);
+        var bytes = Read(response, slices, Limit(), out var isUrgent);
+        // MayHaveEnough has already applied min_bytes.
+        var isDue = bytes > 0 || (_awaitsJob ? _hasExpired || _hasError : mustAnswer || request.MinBytes <= 0);
         if (!isDue && !isUrgent)
         {
             slices.Dispose();
@@ -162,19 +154,6 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         Finish(response);
         return true;
     }
-
-    /// <summary>Returns whether the fetch request might be ready for a response, without the cost of reading records.
-    /// The result is true if a partition has new records or an error. It is also true if the client accepts an empty
-    /// response.</summary>
-    private bool MayHaveEnough()
-    {
-        foreach (var wanted in _session.Awake)
-            if (HasNews(wanted)) return true;
-        return request.MinBytes <= 0;
-    }
-
-    private bool HasNews(FetchedPartition wanted) =>
-        OfferFor(wanted) is var offer && (offer.IsUrgent || wanted.Offset < offer.Fetchable.UpTo);
 
     /// <summary>Reads records from the requested partitions until the response reaches its size limit. The response can
     /// exceed the limit only if it consists of a single large batch.</summary>
@@ -275,8 +254,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         public RecordSlice From(PartitionLog log, OldConsumer? old)
         {
             if (old is not null) return old.Read(log, Offset, MaxBytes, IsFirst, Below);
-            if (IsOfFollower && log.Lend(Offset, MaxBytes, Below, IsCommitted, MinLentBytes) is { } lent) return lent;
-            var read = log.Read(Offset, MaxBytes, IsFirst, Below, readerVerifies: IsOfFollower && !IsCommitted);
+            if (!IsOfFollower) return log.ReadShared(Offset, MaxBytes, IsFirst, Below, MinLentBytes);
+            if (log.Lend(Offset, MaxBytes, Below, IsCommitted, MinLentBytes) is { } lent) return lent;
+            var read = log.Read(Offset, MaxBytes, IsFirst, Below, readerVerifies: !IsCommitted);
             return read.Length < MinLentBytes ? read : log.LendInstead(read);
         }
     }

@@ -37,10 +37,17 @@ public sealed partial class PartitionLog
     internal RecordSlice LendInstead(RecordSlice read)
     {
         var segment = _segments[IndexOf(read.NextOffset - 1)];
-        if (segment.Log.Lend(read.Position, length: 0) is not { } lent) return read;      // The read has loaded them.
-        segment.LentUpTo = Math.Max(segment.LentUpTo, read.Position + read.Length);
+        if (LendLoaded(segment, read.Position, read.Length) is not { } lent) return read;
         read.Release();
-        return new(lent, read.Position, read.Length) { NextOffset = read.NextOffset, Records = read.Records };
+        return lent with { NextOffset = read.NextOffset, Records = read.Records };
+    }
+
+    /// <summary>Lends bytes that a read has just brought into the page cache.</summary>
+    private static RecordSlice? LendLoaded(Segment segment, int position, int length)
+    {
+        if (segment.Log.Lend(position, length: 0) is not { } lent) return null;
+        segment.LentUpTo = Math.Max(segment.LentUpTo, position + length);
+        return new(lent, position, length);
     }
 
     /// <summary>A cut within a segment's first batch would leave an empty file, and no new segment could take its name.

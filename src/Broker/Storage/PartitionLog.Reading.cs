@@ -58,9 +58,7 @@ public sealed partial class PartitionLog
     private RecordSlice ReadBatches(Segment segment, int position, int length, long next, long below,
         bool readerVerifies)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(length);
-        if (segment.Log.Read(position, buffer.AsSpan(0, length)) < length)
-            throw SegmentRecovery.Corrupt(segment, position, SegmentRecovery.Shortened);
+        var buffer = Load(segment, position, length);
         var (whole, records) = (0, 0L);
         while (length - whole >= RecordBatch.HeaderSize)
         {
@@ -87,6 +85,15 @@ public sealed partial class PartitionLog
         }
         ArrayPool<byte>.Shared.Return(buffer);
         return RecordSlice.Empty;
+    }
+
+    /// <summary>Reads bytes into a buffer from the pool.</summary>
+    private static byte[] Load(Segment segment, int position, int length)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        return segment.Log.Read(position, buffer.AsSpan(0, length)) == length
+            ? buffer
+            : throw SegmentRecovery.Corrupt(segment, position, SegmentRecovery.Shortened);
     }
 
     /// <summary>Checks that the first of some batches fits between its neighbours, if possible without the disk.

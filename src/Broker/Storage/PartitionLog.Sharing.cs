@@ -1,0 +1,50 @@
+using Reference.Wire.Batches;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Lets the consumers of the same batches share one verification.</summary>
+public sealed partial class PartitionLog
+{
+    /// <summary>Fewer bytes are verified about as fast as they are looked up.</summary>
+    private const int MinSharedBytes = 16 * 1024;
+
+    private const int SharedForMs = 1000, MaxSharedReads = 256;
+
+    private Dictionary<ReadKey, VerifiedRead>? _verified;
+    private long _verifiedSinceMs;
+
+    /// <summary>Returns what a read does. From <paramref name="minLentBytes"/> on, the batches stay in their file.
+    /// </summary>
+    [Rule("LOG-READ-7")]
+    internal RecordSlice ReadShared(long offset, int maxBytes, bool minOneBatch, long below, int minLentBytes)
+    {
+        var segment = _segments[IndexOf(offset)];
+        ReadKey key = new(segment, _truncations, offset, maxBytes, Math.Min(below, segment.NextOffset));
+        if (_verified is not null && _clock.NowMs - _verifiedSinceMs > SharedForMs) _verified = null;
+        if (_verified?.GetValueOrDefault(key) is { } known && (minOneBatch || known.Length <= maxBytes)
+            && known.ModifiedMs == segment.Log.ModifiedMs)
+            return Repeat(segment, known, minLentBytes);
+
+        var read = Read(offset, maxBytes, minOneBatch, below);
+        if (read.Length >= Math.Min(MinSharedBytes, minLentBytes) && read.NextOffset <= segment.NextOffset)
+        {
+            if (_verified is not { Count: < MaxSharedReads }) (_verified, _verifiedSinceMs) = ([], _clock.NowMs);
+            _verified[key] = new(read.Position, read.Length, read.NextOffset, read.Records, segment.Log.ModifiedMs);
+        }
+        return read.Length < minLentBytes ? read : LendInstead(read);
+    }
+
+    private RecordSlice Repeat(Segment segment, VerifiedRead read, int minLentBytes)
+    {
+        var (position, length, next, records, _) = read;
+        _cursors.Remember(segment, next, position + length);
+        var slice = (length >= minLentBytes ? LendLoaded(segment, position, length) : null)
+            ?? new(Load(segment, position, length), length);
+        return slice with { NextOffset = next, Position = position, Records = records };
+    }
+
+    private readonly record struct ReadKey(Segment Segment, int Truncations, long Offset, int MaxBytes, long Below);
+
+    /// <param name="ModifiedMs">Shows whether anybody has written to the file since.</param>
+    private sealed record VerifiedRead(int Position, int Length, long NextOffset, long Records, long ModifiedMs);
+}

@@ -1,0 +1,65 @@
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Integration.Hosting;
+
+namespace Reference.Integration.Storage;
+
+/// <summary>A flipped bit that leaves the file's time unchanged shows whether a read has verified its batches.
+/// </summary>
+[Trait("Rule", "LOG-READ-7")]
+public sealed class SharedReads : IDisposable
+{
+    private readonly ManualClock _clock = new();
+    private readonly PartitionLog _log;
+    private readonly StoredFile _file;
+
+    public SharedReads()
+    {
+        var disk = new MemoryDisk(_clock);
+        _log = PartitionLog.Open(disk, _clock, "t-0", new(), stoppedCleanly: true, 0, 0, new LogOnDisk.LineLogger());
+        _log.Append([.. Batch(0), .. Batch(1)]);
+        _file = disk.Find("t-0/00000000000000000000.log");
+    }
+
+    [Fact]
+    public void Consumers_share_a_verification_for_one_second()
+    {
+        var first = Read();
+        Assert.Equal(first, Read());
+
+        _file.FlipBit(1000, 0);
+        Assert.Equal(first.Length, Read().Length);
+
+        _clock.Advance(1001);
+        Assert.Throws<CorruptFileException>(() => Read());
+    }
+
+    [Fact]
+    public void A_file_that_somebody_has_written_to_is_verified_again()
+    {
+        Read();
+
+        _file.FlipBit(1000, 0);
+        _file.ModifiedMs++;
+
+        Assert.Throws<CorruptFileException>(() => Read());
+    }
+
+    [Fact]
+    public void A_consumer_gets_neither_hidden_nor_truncated_batches_from_anothers_read()
+    {
+        Read();
+        Assert.Equal(Batch(0), Read(below: 1));
+
+        _log.TruncateTo(1);
+        _log.Append(Batch(1, 30_000));
+        Assert.Equal([.. Batch(0), .. Batch(1, 30_000)], Read());
+    }
+
+    public void Dispose() => _log.Dispose();
+
+    private static byte[] Batch(long offset, int bytes = 20_000) => Batches.Of(offset, 0, 1000, new string('x', bytes));
+
+    private byte[] Read(long below = 2) =>
+        _log.ReadShared(0, 1 << 20, minOneBatch: true, below, minLentBytes: int.MaxValue).Memory.ToArray();
+}
