@@ -9,6 +9,8 @@ public sealed partial class LogFolder
 {
     internal IDisk Disk => _disk;
 
+    private bool _hasWarnedOfSpace;
+
     /// <summary>The directory's absolute path, by which clients know it.</summary>
     internal string Name => Path.TrimEndingDirectorySeparator(_disk.Root);
 
@@ -23,7 +25,8 @@ public sealed partial class LogFolder
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _log.LogWarning("{Folder}: its free space can't be read: {Why}", _disk.Root, e.Message);
+            if (!Interlocked.Exchange(ref _hasWarnedOfSpace, true))
+                _log.LogWarning("{Folder}: statfs can't read its free space: {Why}", _disk.Root, e.Message);
         }
         return (-1, -1);
     }

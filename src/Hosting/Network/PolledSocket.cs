@@ -53,16 +53,19 @@ internal sealed class PolledSocket
         }
     }
 
-    public async ValueTask SendFileAsync(SafeFileHandle file, long offset, int length)
+    /// <summary>Returns how many bytes were sent. The caller must copy the rest.</summary>
+    public async ValueTask<int> SendFileAsync(SafeFileHandle file, long offset, int length)
     {
-        while (length > 0)
+        var sent = 0;
+        while (sent < length)
         {
             Writes.Lower();
-            var count = Posix.SendFile(_socket.SafeHandle, file, offset, length);
-            if (count == 0) throw new EndOfStreamException("a file became shorter while it was sent");
-            if (count > 0) (offset, length) = (offset + count, length - count);
+            var count = Posix.SendFile(_socket.SafeHandle, file, offset + sent, length - sent);
+            if (count == 0) break;
+            if (count > 0) sent += count;
             else await Writes.WaitAsync().ConfigureAwait(false);
         }
+        return sent;
     }
 
     /// <summary>Lets a waiting reader and writer find out that the socket has been closed.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -14,11 +15,12 @@ internal sealed class TcpConnection : IConnection
     private readonly SocketWaiter? _waiter;
     private readonly PolledSocket? _polled;
     private long _bytesSinceWait, _readsSinceWait;
-    private volatile bool _hasWrittenMuch;
+    private volatile bool _hasWrittenMuch, _copiesFiles;
 
     public TcpConnection(Socket socket, bool hasOwnThread = false, SocketPoller? poller = null)
     {
         (_socket, Remote) = (socket, Unmapped((IPEndPoint)socket.RemoteEndPoint!));
+        SetOption(SocketOptionLevel.Tcp, SocketOptionName.NoDelay, 1, "TCP_NODELAY", "small messages may wait");
         if (hasOwnThread) _waiter = new(socket);
         if (poller is not null) _polled = new(socket, poller);
     }
@@ -70,14 +72,15 @@ internal sealed class TcpConnection : IConnection
         }
     }
 
-    bool IConnection.SendsFiles => _polled is not null;
+    bool IConnection.SendsFiles => _polled is not null && !_copiesFiles;
 
     async ValueTask IConnection.WriteFileAsync(IFile lent, long offset, int length)
     {
         _hasWrittenMuch = true;
         try
         {
-            await _polled!.SendFileAsync(FileDisk.HandleOfLent(lent)!, offset, length).ConfigureAwait(false);
+            var sent = await _polled!.SendFileAsync(FileDisk.HandleOfLent(lent)!, offset, length).ConfigureAwait(false);
+            if (sent < length) await CopyAsync(lent, offset + sent, length - sent).ConfigureAwait(false);
         }
         catch (ObjectDisposedException e)
         {
@@ -87,16 +90,10 @@ internal sealed class TcpConnection : IConnection
 
     public void KeepAlive(int seconds)
     {
-        try
-        {
-            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
-            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
-            _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // Setting a socket option can fail if the connection is broken. The next read then reports the error.
-        }
+        const string Otherwise = "connections to dead machines stay open longer";
+        SetOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds, "TCP_KEEPIDLE", Otherwise);
+        SetOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds, "TCP_KEEPINTVL", Otherwise);
+        SetOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, 1, "SO_KEEPALIVE", Otherwise);
     }
 
     public void Abort()
@@ -113,6 +110,38 @@ internal sealed class TcpConnection : IConnection
         _socket.Dispose();
         _waiter?.Dispose();
         _polled?.OnClosed();
+    }
+
+    /// <summary>Sends what sendfile hasn't. The connection's later responses don't try that call again.</summary>
+    [Rule("LIMIT-CALL-1")]
+    private async ValueTask CopyAsync(IFile file, long offset, int length)
+    {
+        _copiesFiles = true;
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        try
+        {
+            if (file.Read(offset, buffer.AsSpan(0, length)) < length)
+                throw new EndOfStreamException("a file became shorter while it was sent");
+            await WriteAsync(buffer.AsMemory(0, length), default).ConfigureAwait(false);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private void SetOption(SocketOptionLevel level, SocketOptionName option, int value, string name, string otherwise)
+    {
+        try
+        {
+            _socket.SetSocketOption(level, option, value);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // Outside Linux, a broken connection fails here too. The next read reports that.
+            if (e is SocketException && OperatingSystem.IsLinux())
+                RefusedCalls.Note($"setsockopt {name}", otherwise, e.Message);
+        }
     }
 
     private void EndStream()

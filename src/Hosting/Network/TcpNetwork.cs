@@ -89,7 +89,7 @@ public sealed class TcpNetwork : INetwork
         Socket? socket = null;
         try
         {
-            socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
             EndPoint to = IPAddress.TryParse(host, out var ip) ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
             if (_pollers is []) await socket.ConnectAsync(to, cancellation).ConfigureAwait(false);
             else await ConnectOnOwnThread(socket, to).WaitAsync(cancellation).ConfigureAwait(false);
@@ -141,7 +141,6 @@ public sealed class TcpNetwork : INetwork
                     // While thousands of clients return, no accept waits, and an election needs the sockets' thread.
                     await SocketThreads.ToPoolAsync();
                     if (forClients && !Descriptors.IsForClients(accepted.Handle)) throw Refusal();
-                    accepted.NoDelay = true;
                     return new TcpConnection(accepted, poller: network.NextPoller()) { EndsInOrder = true };
                 }
                 catch (Exception e) when (e is SocketException or ObjectDisposedException && _disposed)

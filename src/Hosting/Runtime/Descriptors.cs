@@ -17,10 +17,16 @@ public static partial class Descriptors
         "Raise the limit (ulimit -n, or LimitNOFILE= in a systemd unit) and start the process again";
 
     /// <summary>The number of file descriptors that this process can open, or null if the limit is unknown.</summary>
-    public static int? Limit =>
-        OperatingSystem.IsLinux() && ReadLimit(OpenFiles, out var limit) == 0
-            ? (int)Math.Min(limit.Soft, int.MaxValue)
-            : null;
+    public static int? Limit
+    {
+        get
+        {
+            if (!OperatingSystem.IsLinux()) return null;
+            if (ReadLimit(OpenFiles, out var limit) == 0) return (int)Math.Min(limit.Soft, int.MaxValue);
+            RefusedCalls.Note("getrlimit", "no file descriptors are kept in reserve");
+            return null;
+        }
+    }
 
     /// <summary>Returns how many file descriptors the server keeps for its own use, if the process can open at most
     /// <c>limit</c> descriptors.</summary>
@@ -37,7 +43,7 @@ public static partial class Descriptors
         Limit is not { } limit || descriptor < limit - ReserveOf(limit) / 2;
 
     [SupportedOSPlatform("linux")]
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    [LibraryImport("libc", EntryPoint = "getrlimit", SetLastError = true)]
     private static partial int ReadLimit(int resource, out ResourceLimit limit);
 
     [StructLayout(LayoutKind.Sequential)]

@@ -17,7 +17,14 @@ public static partial class Posix
     {
         if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(file);
         else if (!OperatingSystem.IsLinux()) FlushAll(file, "fsync");
-        else if (FDataSync(file) != 0) throw Failed("fdatasync");
+        else if (FDataSync(file) != 0)
+        {
+            var failure = Failed("fdatasync");
+            // Linux reports a lost write only once, so fsync would hide it. A refusal comes every time.
+            if (!IsRefusal(failure.HResult) || FDataSync(file) == 0) throw failure;
+            FlushAll(file, "fsync");
+            RefusedCalls.Note("fdatasync", "fsync flushes files", Marshal.GetPInvokeErrorMessage(failure.HResult));
+        }
     }
 
     /// <summary>Makes the names of the files in a folder durable, so that they survive a power failure.</summary>
@@ -29,25 +36,38 @@ public static partial class Posix
             return;
         }
         using var handle = OpenIgnoringLock(folder) ?? throw Failed($"open {folder}");
-        FlushAll(handle, $"fsync {folder}");
+        try
+        {
+            FlushAll(handle, $"fsync {folder}");
+        }
+        catch (IOException e) when (IsUnsupported(e.HResult))
+        {
+            NoteUnflushedFolder(e);
+        }
     }
 
     /// <inheritdoc cref="IFile.Reserve"/>
     internal static void Reserve(SafeFileHandle file, long offset, long length)
     {
-        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess) _ = Allocate(file, KeepSize, offset, length);
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess) return;
+        if (Allocate(file, KeepSize, offset, length) != 0 && IsRefusal(Marshal.GetLastPInvokeError()))
+            RefusedCalls.Note("fallocate", "logs reserve no space ahead of their appends");
     }
 
-    /// <summary>On Linux, passes on bytes of a file without copying them. Returns how many, which is 0 at the file's
-    /// end, or −1 if the target is full.</summary>
+    /// <summary>On Linux, passes on bytes of a file without copying them. Returns how many, or −1 if the target is
+    /// full. After 0, the caller must copy them, which also shows whether the file or the target is broken.</summary>
     internal static int SendFile(SafeHandle to, SafeFileHandle file, long offset, int length)
     {
-        const int Interrupted = 4, WouldBlock = 11;
+        const int Interrupted = 4, DiskError = 5, WouldBlock = 11, BrokenPipe = 32;
+        const int NetworkDown = 100, HostUnreachable = 113;
         while (true)
         {
-            var sent = (int)SendFile(to, file, ref offset, length);
-            if (sent >= 0 || Marshal.GetLastPInvokeError() == WouldBlock) return sent;
-            if (Marshal.GetLastPInvokeError() != Interrupted) throw Failed("sendfile");
+            var (sent, error) = ((int)SendFile(to, file, ref offset, length), Marshal.GetLastPInvokeError());
+            if (sent >= 0 || error == WouldBlock) return sent;
+            if (error == Interrupted) continue;
+            if (error is not (DiskError or BrokenPipe or (>= NetworkDown and <= HostUnreachable)))
+                RefusedCalls.Note("sendfile", "records are copied to their sockets");
+            return 0;
         }
     }
 
@@ -55,11 +75,18 @@ public static partial class Posix
     /// whatever reason.</summary>
     internal static bool TryLoad(SafeFileHandle file, long offset, int length)
     {
-        const int WriteOnly = 1;
+        const int WriteOnly = 1, TooManyFiles = 24;
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess) return false;
         if (length == 0) return true;
-        using var nowhere = new SafeFileHandle(Open("/dev/null", WriteOnly | CloseOnExec), ownsHandle: true);
-        return SendFile(nowhere, file, ref offset, length) == length;
+        var descriptor = Open("/dev/null", WriteOnly | CloseOnExec);
+        if (descriptor < 0)
+        {
+            if (Marshal.GetLastPInvokeError() != TooManyFiles)
+                RefusedCalls.Note("open /dev/null", "records are read before they are sent to followers");
+            return false;
+        }
+        using var nowhere = new SafeFileHandle(descriptor, ownsHandle: true);
+        return SendFile(nowhere, file, offset, length) == length;
     }
 
     /// <summary>Opens a file or folder for reading, even if another process has locked the file. Returns null if the
@@ -185,8 +212,26 @@ public static partial class Posix
         catch (Exception e) when (e is IOException or UnauthorizedAccessException
             && (ushort)e.HResult is InvalidFunction or AccessDenied or NotSupported or InvalidParameter)
         {
-            // Some file systems, such as network shares, can't flush a folder.
+            NoteUnflushedFolder(e);
         }
+    }
+
+    /// <summary>Some file systems, such as network shares, can't flush a folder.</summary>
+    private static void NoteUnflushedFolder(Exception why) => RefusedCalls.Note("fsync of a folder",
+        "the file system alone decides whether new and renamed files survive a power failure", why.Message);
+
+    private static bool IsUnsupported(int error)
+    {
+        const int Invalid = 22, NoSuchCall = 38, NotSupported = 95, NotSupportedOfMac = 45;
+        return OperatingSystem.IsLinux()
+            ? error is Invalid or NoSuchCall or NotSupported
+            : error is Invalid or NotSupportedOfMac;
+    }
+
+    private static bool IsRefusal(int error)
+    {
+        const int NotPermitted = 1, AccessDenied = 13;
+        return error is NotPermitted or AccessDenied || IsUnsupported(error);
     }
 
     private static IOException Failed(string call) =>
@@ -201,7 +246,7 @@ public static partial class Posix
     [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int SetEnv(string name, string value, int replace);
 
-    [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int ExecV(string program, [In] string?[] arguments);
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
@@ -217,7 +262,7 @@ public static partial class Posix
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FDataSync(SafeFileHandle file);
 
-    [LibraryImport("libc", EntryPoint = "fallocate")]
+    [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     private static partial int Allocate(SafeFileHandle file, int mode, long offset, long length);
 
     [LibraryImport("libc", EntryPoint = "sendfile", SetLastError = true)]

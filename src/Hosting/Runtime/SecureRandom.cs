@@ -13,9 +13,11 @@ public static partial class SecureRandom
     {
         if (!OperatingSystem.IsLinux()) return RandomNumberGenerator.GetBytes(count);
         var bytes = new byte[count];
-        return GetEntropy(bytes, (nuint)count) == 0
-            ? bytes
-            : throw new CryptographicException($"getentropy failed: {Marshal.GetLastPInvokeErrorMessage()}");
+        if (GetEntropy(bytes, (nuint)count) == 0) return bytes;
+        RefusedCalls.Note("getentropy", "random numbers come from /dev/urandom");
+        using var device = new FileStream("/dev/urandom", FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+        device.ReadExactly(bytes);
+        return bytes;
     }
 
     public static ulong Next() => BitConverter.ToUInt64(Bytes(sizeof(ulong)));

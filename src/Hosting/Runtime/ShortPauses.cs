@@ -9,6 +9,7 @@ namespace Reference.Hosting;
 internal static class ShortPauses
 {
     private const string Concurrent = "DOTNET_gcConcurrent", YoungSize = "DOTNET_GCgen0size";
+    private const string Otherwise = $"pauses for garbage collection grow with the data. Set {Concurrent}=1";
 
     // The size of generation 0. Each collection copies all writes in flight, so .NET's default of a few megabytes would
     // keep the collector busy.
@@ -29,10 +30,11 @@ internal static class ShortPauses
             if (!Posix.SetVariable(Concurrent, "1")) return;
             Posix.SetVariable(YoungSize, young.ToString("x", CultureInfo.InvariantCulture), replace: false);
             Posix.Execute(program, arguments);
+            RefusedCalls.Note("execv", Otherwise);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Without /proc, the server runs with the program's own settings.
+            RefusedCalls.Note("a restart by execv", Otherwise, e.Message);
         }
     }
 }
