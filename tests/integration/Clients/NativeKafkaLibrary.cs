@@ -8,7 +8,7 @@ namespace Reference.Integration.Clients;
 /// installed on the system.</summary>
 /// <remarks>The package contains two builds of librdkafka. The first one needs <c>libsasl2.so.3</c>, but Debian has
 /// <c>libsasl2.so.2</c>. Without this class, .NET would then silently load an older librdkafka of the system. The
-/// second build needs no SASL library.</remarks>
+/// second build needs no SASL library, and lacks only Kerberos.</remarks>
 internal static class NativeKafkaLibrary
 {
     private const string WithoutSasl = "centos8-librdkafka.so";
