@@ -21,6 +21,9 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
     /// <summary>The last release in which edited files don't change the members.</summary>
     public const string WithoutEditedFiles = "f2cfb7cb7a09307b2332df96820644f44ce120c6";
 
+    /// <summary>The last release whose ensembles have no id, and elect in rounds.</summary>
+    public const string WithoutEnsembleIds = "46a86ea7836f59f998cefbf8d644bd7601bf6eda";
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<ReleasedBuild>>> Builds = [];
 
     public static string LastCommit => File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim();

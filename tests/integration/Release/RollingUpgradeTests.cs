@@ -37,6 +37,10 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
     public Task Controllers_and_brokers_of_the_last_release_upgrade_one_at_a_time_and_no_write_fails() =>
         Upgrade(ReleasedBuild.LastCommit, "brokers first, leaders first", NodeLayout.Apart);
 
+    [Fact, Trait("Tier", "Nightly")]
+    public Task Combined_nodes_without_an_ensemble_id_upgrade_one_at_a_time_and_no_write_fails() =>
+        Upgrade(ReleasedBuild.WithoutEnsembleIds, "leaders last", NodeLayout.Combined);
+
     /// <summary>Each process that chaos kills comes back as this build, except for those with the lowest ids.</summary>
     [Theory, InlineData(0), InlineData(1), InlineData(2), Trait("Tier", "Nightly")]
     public async Task A_cluster_that_is_upgraded_wholly_or_in_part_under_chaos_loses_nothing(int stayOld)
