@@ -114,6 +114,7 @@ module FailoverBackoff {
     var best := Best(r, u);
     var p := Meet(r, quorum, Reached(r, best));
     Settings(r); Later(r, u, b);
+    assert HasNoRival(r, u, best) by { assert NobodyLeads(r, u); }
     for k: nat := u to b invariant IsLeaderless(r, a, k + 1) {
       Later(r, u, k); Later(r, u, k + 1);
       var stable := GetsQuiet(r, a, k + 1, k + 1);
