@@ -4,6 +4,7 @@ using Reference.Broker.Partitions;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Wire.Messages;
+using MissedDeletion = Reference.Replication.Controllers.MissedDeletion;
 
 namespace Reference.Broker;
 
@@ -25,25 +26,25 @@ internal sealed class MissedDeletions(BrokerCluster cluster, ReplicaOrders repli
     public async Task CatchUpBeforeAsync(LeaderAndIsrRequest request)
     {
         if (!await replicas.MeetsOtherTopicIdAsync(request).ConfigureAwait(false)) return;
-        try
-        {
-            await cluster.ReadLatest(client => CarryOutAsync(client, watcher: null)).ConfigureAwait(false);
-        }
-        catch (ZooKeeperException e)
-        {
-            cluster.Troubles.Report(Purpose, e);      // The log is then set aside (LOG-ID-1).
-        }
+        await cluster.Insist(Purpose, _ => cluster.ReadLatest(client => DeleteLogsAsync(client, watcher: null)))
+            .ConfigureAwait(false);
         await Task.Yield();     // The command must not run on the client's thread.
     }
 
-    private async Task<bool> CarryOutAsync(ZooKeeperClient client, Action<WatchedEvent>? watcher)
+    private async Task<bool> CarryOutAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
     {
-        var missed = await MissedDeletionZnodes.ReadAsync(client, cluster.Self.Value, watcher).ConfigureAwait(false);
-        if (missed is []) return true;
-        await Task.Yield();     // The client's thread must not wait for the disk.
-        await replicas.DeleteAsync(missed).ConfigureAwait(false);
-        await missed.InChunksAsync(one => MissedDeletionZnodes.TryRemoveAsync(client, one.KeyFor(cluster.Self)))
+        var done = await DeleteLogsAsync(client, watcher).ConfigureAwait(false);
+        await done.InChunksAsync(one => MissedDeletionZnodes.TryRemoveAsync(client, one.KeyFor(cluster.Self)))
             .ConfigureAwait(false);
         return true;
+    }
+
+    private async Task<MissedDeletion[]> DeleteLogsAsync(ZooKeeperClient client, Action<WatchedEvent>? watcher)
+    {
+        var missed = await MissedDeletionZnodes.ReadAsync(client, cluster.Self.Value, watcher).ConfigureAwait(false);
+        if (missed is []) return missed;
+        await Task.Yield();     // The client's thread must not wait for the disk.
+        await replicas.DeleteAsync(missed).ConfigureAwait(false);
+        return missed;
     }
 }

@@ -100,9 +100,10 @@ public sealed partial class TestCluster
             var response = await parts.Controller.CreateTopicsAsync(new() { Topics = [topic] }).ConfigureAwait(false);
             var result = response.Topics[0];
             if (result.Error == ErrorCode.TopicAlreadyExists && mayHaveCreated) return new() { Name = topic.Name };
-            if (result.Error != ErrorCode.NotController) return result;
+            // An assignment is refused until the running brokers that it names have registered again.
+            if (result.Error is not (ErrorCode.NotController or ErrorCode.InvalidReplicaAssignment)) return result;
             // A controller that resigns answers NOT_CONTROLLER even if it has stored the topic.
-            mayHaveCreated |= wasUnknown;
+            mayHaveCreated |= wasUnknown && result.Error == ErrorCode.NotController;
             await Task.Delay(RetryMs).ConfigureAwait(false);
         }
     }

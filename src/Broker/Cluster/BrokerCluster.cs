@@ -148,11 +148,11 @@ public sealed partial class BrokerCluster : ICluster
         {
             var before = _view;
             Volatile.Write(ref _view, _view.After(request, replacesAll));
-            var mayHaveMissed = isFirst || request.Topics.Any(t => before.HasPredecessorOf(t.Name, t.TopicId));
-            if (mayHaveMissed) Configs.DoubtAll();
+            var mayHaveMissedDeletion = isFirst || request.Topics.Any(t => before.HasOtherIdFor(t.Name, t.TopicId));
+            if (mayHaveMissedDeletion) Configs.DoubtAll();
             foreach (var topic in replacesAll ? Configs.CachedTopics : request.Topics.Select(t => t.Name))
                 if (!_view.Topics.ContainsKey(topic)) Configs.Forget(topic);
-            ViewChanged?.Invoke(before, _view, mayHaveMissed);
+            ViewChanged?.Invoke(before, _view, mayHaveMissedDeletion);
         }
         _hasMetadata.TrySetResult();
     }
@@ -179,7 +179,7 @@ public sealed partial class BrokerCluster : ICluster
     /// <summary>Stores the broker addresses and broker epochs that a LeaderAndIsr request contains.</summary>
     public void UpdateView(LeaderAndIsrRequest request)
     {
-        if (request.Topics.Any(topic => View.HasPredecessorOf(topic.Name, topic.TopicId))) Configs.DoubtAll();
+        if (request.Topics.Any(topic => View.HasOtherIdFor(topic.Name, topic.TopicId))) Configs.DoubtAll();
         lock (_gate) Volatile.Write(ref _view, _view.After(request));
     }
 

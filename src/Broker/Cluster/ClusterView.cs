@@ -62,7 +62,7 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
     public Guid IdOf(string topic) => Ids.GetValueOrDefault(topic);
 
     /// <summary>Returns whether a topic was deleted and created again since this metadata.</summary>
-    internal bool HasPredecessorOf(string topic, Guid id) =>
+    internal bool HasOtherIdFor(string topic, Guid id) =>
         id != Guid.Empty && Ids.TryGetValue(topic, out var known) && known != id;
 
     /// <summary>Returns the name of the topic with the given id, or null if there is none.</summary>

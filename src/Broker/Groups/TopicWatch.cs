@@ -26,17 +26,17 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
 
     /// <summary>Called outside the event loop, before the broker confirms the metadata to the controller. A request for
     /// a re-created topic therefore finds the deletion ahead of it in the loop's queue.</summary>
-    public void OnViewChanged(ClusterView before, ClusterView after, bool replacesAll)
+    public void OnViewChanged(ClusterView before, ClusterView after, bool mayHaveMissedDeletion)
     {
-        if (!replacesAll && before.TopicNames == after.TopicNames) return;
+        if (!mayHaveMissedDeletion && before.TopicNames == after.TopicNames) return;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Volatile.Write(ref _caughtUp, Task.WhenAll([_caughtUp, done.Task]));
         if (!host.Loop.Post(Apply)) done.SetResult();
 
         void Apply()
         {
-            var held = SetOf(replacesAll ? host.Coordinators.SelectMany(TopicsOf) : []);
-            foreach (var effect in Take(new TopicsListed(++_lookups, after.TopicNames, replacesAll, held)))
+            var held = SetOf(mayHaveMissedDeletion ? host.Coordinators.SelectMany(TopicsOf) : []);
+            foreach (var effect in Take(new TopicsListed(++_lookups, after.TopicNames, mayHaveMissedDeletion, held)))
                 if (effect is LookUpTopics asked) LookUp(asked, report =>
                 {
                     Array.ForEach(host.Coordinators, report);

@@ -69,9 +69,9 @@ public sealed partial class HostedPartition
             : null;
         if (stopped is null) return;
         _nextTimestampWarningMs = nowMs + BetweenTimestampWarningsMs;
-        host.LogWarning($"{id}: a record has the timestamp {timestampMs}, but it is only {nowMs} ms after 1970. Until "
-            + $"then, {stopped} neither its segment nor any later one. Check the producers' clocks and units, and set "
-            + $"message.timestamp.after.max.ms={FarAheadMs} to refuse such records. To free the disk, "
+        host.LogWarning($"{id}: a record has the timestamp {timestampMs}, which is in the future (now: {nowMs}). "
+            + $"Until that time, {stopped} neither its segment nor any later one. Check the producers' clocks and "
+            + $"units, and set message.timestamp.after.max.ms={FarAheadMs} to refuse such records. To free the disk, "
             + (settings.Deletes ? "use delete-records or retention.bytes" : "set min.compaction.lag.ms=0"));
     }
 

@@ -62,13 +62,21 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         var (byName, errands) = (deletions.ToLookup(deletion => deletion.Topic), NewErrands());
         var stored = await host.Ask(() => host.Lookup.All.Select(partition => partition.Id)
             .Union(folders.Lost.Partitions).Where(id => byName.Contains(id.Topic)).ToList()).ConfigureAwait(false);
+        var withoutId = await host.Ask(() => stored.FindAll(id => IdOf(id) == TopicUuid.None)).ConfigureAwait(false);
+        var successors = await withoutId.InChunksAsync(id => cluster.ReadState(id)).ConfigureAwait(false);
+        var unneeded = withoutId.Where((_, at) => !MissedDeletion.Spares(cluster.Self, successors[at])).ToHashSet();
+        await Task.Yield();     // The ZooKeeper client's thread must not wait for the disk.
         foreach (var id in stored) errands.Add(id, id, DeleteIfCovered, needsAllFolders: () => true);
         await errands.RunAsync(stored).ConfigureAwait(false);
 
+        TopicUuid IdOf(PartitionId id) => host.Find(id)?.TopicId ?? TopicUuid.None;
+
         void DeleteIfCovered(PartitionId id)
         {
-            if (!byName[id.Topic].Any(deletion => deletion.Covers(host.Find(id)?.TopicId ?? TopicUuid.None))) return;
-            logger.LogInformation("{Partition}: the log goes, because its topic was deleted without this broker", id);
+            var ofLog = IdOf(id);
+            if (ofLog == TopicUuid.None ? !unneeded.Contains(id) : byName[id.Topic].All(d => d.Id != ofLog)) return;
+            logger.LogInformation(
+                "{Partition}: deleting the log: its topic was deleted while this broker was unreachable", id);
             Stop(id, new() { LeaderEpoch = -1, Delete = true });
         }
     }

@@ -25,16 +25,23 @@ public partial class Controller
             var topic = s.Topics.GetValueOrDefault(name);
             if (topic is null || !settings.DeleteTopics) return DropDeletionRequest(next, name);
             if (topic is { Deleting: false, Assignment: not null, IsChanging: false, Wishes.IsEmpty: true }
-                && PartitionsOf(s, name).All(p => p.View.IsLoaded))
+                && PartitionsOf(s, name).All(p => p.View.IsLoaded) && CanAbandonMoves(s, name))
                 return Done(StartDeletion(next, name));
             if (!topic.Deleting || !mayBeDone.Contains(name) || !IsDeleted(s, name)) return Done(next);
-            return RemoveZnodes(next, name,
+            return CommitDeletion(next, name,
             [
                 MetadataKey.Topic(name), MetadataKey.TopicSettings(name), MetadataKey.Deletion(name),
                 .. MissedDeletions(s, name),
             ]);
         });
     }
+
+    /// <summary>A deletion stops a topic's moves for good. So it lets a move finish if that has a broker which the
+    /// deletion would wait for, because the move may be draining a dead one.</summary>
+    [Rule("CTRL-MOVE-8")]
+    private static bool CanAbandonMoves(ControllerState s, string name) =>
+        PartitionsOf(s, name).Where(p => s.Topics[name].Assignment!.Moves.ContainsKey(p.Id.Partition))
+            .All(p => p.View.Replicas.All(broker => CanDeleteLater(s, name, broker)));
 
     /// <summary>Discards a request to delete a topic, because the topic doesn't exist or <c>delete.topic.enable</c> is
     /// false.</summary>
@@ -92,31 +99,36 @@ public partial class Controller
     /// those that can catch up later.</summary>
     [Rule("CTRL-DELETE-2")]
     protected virtual bool IsDeleted(ControllerState s, string name) =>
-        PartitionsOf(s, name).All(p => p.View.Undeleted.All(b => MayMissDeletion(s, b)) && !p.View.IsWriting)
+        PartitionsOf(s, name).All(p => !p.View.IsWriting && p.View.Undeleted.All(b =>
+            CanDeleteLater(s, name, b) && !(s.Brokers.ContainsKey(b) && IsAwaited(s, b))))
         && !AwaitedOutboxes(s).Any(o => o.Concerns(name));
 
-    /// <summary>No deletion waits for a broker that is down or unreachable, unless it is a legacy broker, which could
-    /// take its old logs for those of a new topic.</summary>
+    /// <summary>A legacy broker could take its old logs for those of a new topic. A broker outside the roster is either
+    /// a mistyped id or a legacy broker, which only a derived id protects from that (LOG-ID-1).</summary>
     [Rule("CTRL-DELETE-2")]
-    private bool MayMissDeletion(ControllerState s, BrokerId broker) =>
-        s.Roster is { } roster && !roster.Legacy.Contains(broker)
-        && (!s.Brokers.ContainsKey(broker)
-            || (roster.Known.Contains(broker) && (!IsLive(s, broker) || Silent(s).Contains(broker))));
+    private static bool CanDeleteLater(ControllerState s, string name, BrokerId broker) =>
+        s.Roster is { } roster && !roster.Legacy.Contains(broker) && !s.Topics[name].IsDenied
+        && (roster.Known.Contains(broker) || s.Topics[name].Id.IsDerived);
+
+    /// <summary>Returns whether every deletion waits for a registered broker.</summary>
+    private bool IsAwaited(ControllerState s, BrokerId broker) =>
+        s.Roster is not { } roster || roster.Legacy.Contains(broker) || !roster.Known.Contains(broker)
+        || (IsLive(s, broker) && !Silent(s).Contains(broker));
 
     private IEnumerable<Outbox> AwaitedOutboxes(ControllerState s) =>
-        s.Outboxes.Where(o => !MayMissDeletion(s, o.Key)).Select(o => o.Value);
+        s.Outboxes.Where(o => IsAwaited(s, o.Key)).Select(o => o.Value);
 
     /// <summary>Returns a znode for each broker that may still have a log of a deleted topic.</summary>
     [Rule("CTRL-DELETE-5")]
     protected virtual ImmutableArray<MetadataKey> MissedDeletions(ControllerState s, string name) =>
-        s.Roster is not { } roster ? [] :
+        s.Roster is not { } roster || s.Topics[name].IsDenied ? [] :
         [
             .. PartitionsOf(s, name).SelectMany(p => p.View.Undeleted.Union(Dismissed(s, p.Id))).Distinct()
                 .OrderByDescending(roster.Known.Contains).Take(MaxMissedDeletionsPerTopic)
                 .Select(new MissedDeletion(name, s.Topics[name].Id).KeyFor),
         ];
 
-    private Step RemoveZnodes(ControllerState s, string name, ImmutableArray<MetadataKey> entries) =>
+    private Step CommitDeletion(ControllerState s, string name, ImmutableArray<MetadataKey> entries) =>
         Commit(s, new RemoveTopic(name, entries), entries.Select(MetadataOperation (key) =>
             key.Kind == MetadataKind.MissedDeletion
                 ? new CreateEntry(key, EmptyEntry.Instance)
@@ -128,7 +140,7 @@ public partial class Controller
     private Step OnRemovalRefused(ControllerState s, RemoveTopic m, int failedIndex) =>
         !IsBeingDeleted(s, m.Topic) ? Done(s)
         : m.Entries.Length == 1 ? OnRemoved(s, m.Topic)
-        : RemoveZnodes(s, m.Topic, m.Entries.RemoveAt(failedIndex));
+        : CommitDeletion(s, m.Topic, m.Entries.RemoveAt(failedIndex));
 
     private static bool IsBeingDeleted(ControllerState s, string name) =>
         s.Topics.GetValueOrDefault(name) is { Deleting: true };

@@ -6,6 +6,11 @@ public partial class Controller
     private static BrokerSet KnownBrokers(ControllerState s) =>
         BrokerSet.Of(s.Brokers.Keys).Union(s.Roster?.Known ?? []);
 
+    /// <summary>The brokers that the controller may choose by itself. An unregistered legacy broker may be retired, and
+    /// would hold up the topic's deletion.</summary>
+    private static BrokerSet Candidates(ControllerState s) =>
+        BrokerSet.Of(s.Brokers.Keys).Union(s.Roster?.Known.Except(s.Roster.Legacy) ?? []);
+
     /// <summary>Refuses an assignment with a broker that has never registered, or a partition that nobody can lead.
     /// </summary>
     [Rule("CTRL-TOPIC-11")]
@@ -20,41 +25,55 @@ public partial class Controller
                 .FirstOrDefault();
     }
 
-    private TopicAssignment Place(ControllerState s, NewTopic topic)
+    private TopicAssignment Place(ControllerState s, NewTopic topic, ImmutableArray<BrokerSet> offline)
     {
-        if (!topic.Assignment.IsEmpty) return new([.. topic.Assignment.Values]);
-        var (first, count, factor) =
-            (FirstChoice(s), TopicRules.Partitions(topic, settings), TopicRules.ReplicationFactor(topic, settings));
-        var placed = RacksOf(s, first) is { HasSeveralRacks: true } racks
-            ? racks.Of(count, Math.Min(factor, first.Count), topic.Spread)
-            : ReplicaPlacement.Of([.. first], count, Math.Min(factor, first.Count), topic.Spread);
-        return new(FillUp(placed, factor, KnownBrokers(s).Except(first)));
+        if (!topic.Assignment.IsEmpty) return TopicRules.AssignmentOf(topic, [], settings);
+        var (live, factor) = (LiveOrAllCandidates(s), TopicRules.ReplicationFactor(topic, settings));
+        var narrowed = topic with { ReplicationFactor = Math.Min(factor, live.Count) };
+        var placed = RacksOf(s, live) is { HasSeveralRacks: true } racks
+            ? racks.Of(TopicRules.Partitions(topic, settings), narrowed.ReplicationFactor, topic.Spread)
+            : TopicRules.AssignmentOf(narrowed, live, settings).Partitions;
+        return new(AddOfflineReplicas(placed, factor, offline));
     }
 
-    private TopicAssignment Place(ControllerState s, NewPartitions asked, TopicAssignment current)
+    private TopicAssignment Place(
+        ControllerState s, NewPartitions asked, TopicAssignment current, ImmutableArray<BrokerSet> offline)
     {
-        var (first, old) = (FirstChoice(s), current.Partitions);
-        if (!asked.Assignment.IsEmpty) return new([.. old, .. asked.Assignment]);
+        if (!asked.Assignment.IsEmpty) return TopicRules.AssignmentOf(asked, current, []);
+        var (live, old) = (LiveOrAllCandidates(s), current.Partitions);
 
         // Added partitions get as many replicas as partition 0 has.
-        var narrowed = old.SetItem(0, [.. old[0].Take(first.Count)]);
-        var placed = RacksOf(s, first) is { HasSeveralRacks: true } racks
+        var narrowed = old.SetItem(0, [.. old[0].Take(live.Count)]);
+        var placed = RacksOf(s, live) is { HasSeveralRacks: true } racks
             ? racks.OfAdded(narrowed, asked.Count)
-            : ReplicaPlacement.OfAdded([.. first], narrowed, asked.Count);
-        return new([.. old, .. FillUp(placed, old[0].Length, KnownBrokers(s).Except(first))]);
+            : TopicRules.AssignmentOf(asked, new TopicAssignment(narrowed), live).Partitions[old.Length..];
+        return new([.. old, .. AddOfflineReplicas(placed, old[0].Length, offline)]);
     }
 
     /// <summary>Returns the live brokers. While not even the controller's own is live, any will do.</summary>
-    private BrokerSet FirstChoice(ControllerState s) =>
-        BrokerSet.Of(s.Brokers.Keys.Where(b => IsLive(s, b))) is { IsEmpty: false } live ? live : KnownBrokers(s);
+    private BrokerSet LiveOrAllCandidates(ControllerState s) =>
+        BrokerSet.Of(s.Brokers.Keys.Where(b => IsLive(s, b))) is { IsEmpty: false } live ? live : Candidates(s);
 
-    /// <summary>If the live brokers are too few, those that are down take turns at the remaining replicas.</summary>
+    /// <summary>Groups the other candidates by how likely they are to return: the registered ones, those that hold a
+    /// replica, and the rest, which may be retired.</summary>
+    private ImmutableArray<BrokerSet> OfflineCandidates(ControllerState s)
+    {
+        var offline = Candidates(s).Except(LiveOrAllCandidates(s));
+        if (offline.Count <= 1) return [offline];
+        var gone = offline.Except(BrokerSet.Of(s.Brokers.Keys));
+        var drained = BrokerSet.Of(Enumerable.Except(gone, s.Partitions.Values.SelectMany(view => view.Replicas)));
+        return [offline.Except(gone), gone.Except(drained), drained];
+    }
+
+    /// <summary>If the live brokers are too few, the remaining replicas go to one group of offline brokers after the
+    /// other. Within a group, the brokers take turns.</summary>
     [Rule("CTRL-SPREAD-3")]
-    protected virtual ImmutableArray<ImmutableArray<BrokerId>> FillUp(
-        ImmutableArray<ImmutableArray<BrokerId>> placed, int factor, BrokerSet down) =>
+    protected virtual ImmutableArray<ImmutableArray<BrokerId>> AddOfflineReplicas(
+        ImmutableArray<ImmutableArray<BrokerId>> placed, int factor, ImmutableArray<BrokerSet> offline) =>
     [
-        .. placed.Select((replicas, p) =>
-            replicas.AddRange(Enumerable.Range(p, factor - replicas.Length).Select(turn => down[turn % down.Count]))),
+        .. placed.Select((replicas, p) => replicas.AddRange(offline
+            .SelectMany(group => Enumerable.Range(p, group.Count).Select(turn => group[turn % group.Count]))
+            .Take(factor - replicas.Length))),
     ];
 
     private static RackPlacement RacksOf(ControllerState s, BrokerSet brokers) =>

@@ -121,6 +121,8 @@ public partial class Controller
             RequestDeletion p => Refuse(p.Call, p.Topic),
             ReserveIds p => RefuseIds(next, p.Call, ErrorCode.UnknownServerError),
             ChangeLeaders { Topic: { } topic } p => OnTopicChangeDenied(next, p, topic, m.Why),
+            RemoveTopic p when p.Entries.Any(key => key.Kind == MetadataKind.MissedDeletion) =>
+                Done(IsBeingDeleted(s, p.Topic) ? WithTopic(next, p.Topic, t => t with { IsDenied = true }) : next),
             RemoveNotifications { From.Kind: MetadataKind.Reassignments } =>
                 Done(next with { Targets = StoredTargets.None }),
             RemoveNotifications or StaleWrite => Done(next),

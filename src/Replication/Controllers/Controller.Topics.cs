@@ -99,14 +99,15 @@ public partial class Controller
         var created = 0;
         var load = LoadOf(s);
         var (existing, requested) = (TopicNames(s).ToLookup(Folded), call.Topics.ToLookup(Folded));
+        var offline = OfflineCandidates(s);
         foreach (var (name, asked) in ByName(m.Topics, t => t.Name))
         {
             var similar = existing[Folded(name)].Concat(requested[Folded(name)].Where(call.Waiting.ContainsKey));
             var refused = asked.Length > 1
                 ? DuplicateError(name)
-                : TopicRules.Refuse(asked[0], similar, KnownBrokers(s), settings, created)
+                : TopicRules.Refuse(asked[0], similar, Candidates(s), settings, created)
                     ?? RefuseOtherCase(similar, name) ?? RefuseBrokers(s, name, asked[0].Assignment.Values);
-            var assignment = refused is null ? Place(s, asked[0]) : new([]);
+            var assignment = refused is null ? Place(s, asked[0], offline) : new([]);
             var next = TopicRules.LoadAfter(load, assignment.Partitions);
             refused ??= TopicRules.RefuseSize(name, assignment) ?? TopicRules.RefuseLoad(name, load, next, settings);
             if (refused is null) (created, load) = (created + assignment.Partitions.Length, next);
@@ -203,15 +204,17 @@ public partial class Controller
         var writes = ImmutableArray.CreateBuilder<SetEntry>();
         var created = 0;
         var load = LoadOf(s);
+        var offline = OfflineCandidates(s);
         foreach (var (name, asked) in ByName(m.Topics, t => t.Name))
         {
             var topic = s.Topics.GetValueOrDefault(name);
+            var brokers = asked[0].Assignment.IsEmpty ? Candidates(s) : KnownBrokers(s);
             var refused = asked.Length > 1
                 ? DuplicateError(name)
                 : RefuseWhileMoving(name, topic)
-                    ?? TopicRules.Refuse(asked[0], topic, KnownBrokers(s), settings, created)
+                    ?? TopicRules.Refuse(asked[0], topic, brokers, settings, created)
                     ?? RefuseBrokers(s, name, asked[0].Assignment);
-            var grown = refused is null ? Place(s, asked[0], topic!.Assignment!) : new([]);
+            var grown = refused is null ? Place(s, asked[0], topic!.Assignment!, offline) : new([]);
             var added = grown.Partitions.Skip(topic?.Assignment?.Partitions.Length ?? 0).ToImmutableArray();
             var next = TopicRules.LoadAfter(load, added);
             refused ??= TopicRules.RefuseSize(name, grown) ?? TopicRules.RefuseLoad(name, load, next, settings);

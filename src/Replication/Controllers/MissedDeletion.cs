@@ -15,8 +15,9 @@ internal sealed record MissedDeletion(string Topic, TopicUuid Id)
 
     public MetadataKey KeyFor(BrokerId broker) => new(MetadataKind.MissedDeletion, $"{Topic}:{Id}", broker.Value);
 
-    /// <summary>Returns whether a log with this topic's name must go. A successor's log has its id from the start.
-    /// </summary>
+    /// <summary>Returns whether a log that is lost or has no id may be a successor's, whose partition relies on it.
+    /// That happens if the broker has served the successor while it ran an older release.</summary>
     [Rule("CTRL-DELETE-5")]
-    public bool Covers(TopicUuid ofLog) => ofLog == Id || ofLog == TopicUuid.None;
+    public static bool Spares(BrokerId broker, PartitionState? successor) =>
+        successor is not null && successor.Isr.Union(successor.Elr).Union(successor.LastKnown).Contains(broker);
 }

@@ -5,15 +5,28 @@ namespace Reference.Replication.Controllers;
 /// <param name="Known">All of them.</param>
 /// <param name="Legacy">Those that don't look for a <see cref="MissedDeletion"/>: Kafka's, and our older releases'.
 /// </param>
-internal sealed partial record Roster(BrokerSet Known, BrokerSet Legacy) : IFingerprinted
-{
-    public static readonly Roster Empty = new([], []);
+internal sealed partial record Roster(BrokerSet Known, BrokerSet Legacy) : IFingerprinted;
 
-    /// <summary>Returns the roster that a registered broker stores. Each can vouch only for itself, so the others
-    /// enter as legacy brokers until they do that.</summary>
+/// <summary>What the roster's znode holds.</summary>
+/// <param name="Roster">The part that the controller needs.</param>
+/// <param name="Vouched">The latest broker epoch in which each broker has declared that it isn't legacy.</param>
+internal sealed record StoredRoster(Roster Roster, ImmutableSortedDictionary<BrokerId, long> Vouched)
+{
+    public static readonly StoredRoster Empty = new(new([], []), ImmutableSortedDictionary<BrokerId, long>.Empty);
+
+    /// <summary>Returns what a registered broker stores. Each can vouch only for itself, and only for one registration,
+    /// because it may be downgraded before the next.</summary>
     [Rule("CTRL-REG-11")]
-    public Roster SeenBy(BrokerId me, BrokerSet registered, BrokerSet ofKafka) =>
-        new(Known.Union(registered).Add(me), Legacy.Union(registered.Except(Known)).Union(ofKafka).Remove(me));
+    public StoredRoster UpdatedBy(BrokerId me, BrokerEpoch myEpoch, IEnumerable<(BrokerId Id, BrokerEpoch Epoch)> live)
+    {
+        var unvouched = BrokerSet.Of(live.Where(b => b.Id != me && IsNew(b.Id, b.Epoch)).Select(b => b.Id));
+        var (known, legacy) = (Roster.Known.Union(unvouched).Add(me), Roster.Legacy.Union(unvouched));
+        return IsNew(me, myEpoch)
+            ? new(new(known, legacy.Remove(me)), Vouched.SetItem(me, myEpoch.Value))
+            : new(new(known, legacy), Vouched);
+    }
+
+    private bool IsNew(BrokerId id, BrokerEpoch epoch) => !Vouched.TryGetValue(id, out var last) || epoch.Value > last;
 }
 
 /// <summary>The host has read the roster. Before that, the controller knows nothing about brokers that are down.

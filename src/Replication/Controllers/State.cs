@@ -22,7 +22,7 @@ public sealed partial record TopicView(TopicAssignment? Assignment, int Version,
 
     /// <summary>
     /// Whether the ensemble has denied the last write to the topic's znode. The controller tries again only when a
-    /// client requests a reassignment.
+    /// client requests a reassignment, or when all replicas have confirmed the topic's deletion.
     /// </summary>
     public bool IsDenied { get; init; }
 }

@@ -38,7 +38,8 @@ public static class TopicRules
 
     /// <summary>Returns the reason why a topic can't be created, or null if the topic can be created.</summary>
     /// <remarks>One request can't create more partitions than one topic may have. The parameter
-    /// <paramref name="before"/> counts the partitions that the request creates for earlier topics.</remarks>
+    /// <paramref name="before"/> counts the partitions that the request creates for earlier topics.
+    /// <paramref name="live"/> are all brokers that may get replicas, even if they are down.</remarks>
     public static TopicResult? Refuse(NewTopic topic, IEnumerable<string> existing, IEnumerable<BrokerId> live,
         ControllerSettings settings, int before = 0)
     {
@@ -186,7 +187,8 @@ public static class TopicRules
     /// <summary>Returns the reason why a topic can't get more partitions, or null if the partitions can be
     /// added.</summary>
     /// <remarks>One request can't create more partitions than one topic may have. The parameter
-    /// <paramref name="before"/> counts the partitions that the request creates for earlier topics.</remarks>
+    /// <paramref name="before"/> counts the partitions that the request creates for earlier topics.
+    /// <paramref name="live"/> are all brokers that may get replicas, even if they are down.</remarks>
     public static TopicResult? Refuse(NewPartitions asked, TopicView? topic, IEnumerable<BrokerId> live,
         ControllerSettings settings, int before = 0)
     {

@@ -88,6 +88,7 @@ public sealed partial class ControllerWorld
 
     /// <summary>Whether a write serves one topic or removes notes, so that the cluster works without it.</summary>
     private static bool IsDispensable(Write write) => write.Operations.Any(o => ValueIn(o) is TopicAssignment)
+        || write.Operations.Any(o => o.Key.Kind == MetadataKind.MissedDeletion)
         || write.Operations.All(o => o.Key.Kind is MetadataKind.ControllerEpoch or MetadataKind.Deletion
             or MetadataKind.IsrChange or MetadataKind.PreferredElection or MetadataKind.Reassignments);
 

@@ -101,8 +101,9 @@ public sealed partial class ControllerWorld
                 _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
         if (idle.Count == Registered.Count() && !_wasDenied)
         {
-            Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
-            Require("CTRL-DELETE-2", "of the brokers that are down, only a legacy broker holds up a deletion",
+            if (_doomed.All(topic => HeardAssignment(topic)!.Moves.IsEmpty))
+                Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
+            Require("CTRL-DELETE-2", "only a legacy broker holds up a deletion",
                 _roster is null || _doomed.All(topic =>
                     PartitionsOf(topic, Heard).Any(p => p.Replicas.Any(_roster.Legacy.Contains))));
         }

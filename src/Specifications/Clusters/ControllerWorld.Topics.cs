@@ -62,6 +62,7 @@ public sealed partial class ControllerWorld
             new(Settings, [.. HeardBrokers.Where(IsLive)], [.. HeardTopics, .. Creations.Select(c => c.Key.Name)], 0)
             {
                 Down = [.. KnownBrokers.Where(id => !IsLive(id))],
+                OnlyByName = [.. _roster?.Legacy.Where(id => HeardBroker(id) is null) ?? []],
                 Registered = _roster is null ? null : BrokerSet.Of(HeardBrokers),
             };
         var written = effects.OfType<Write>().SelectMany(write => write.Operations).ToList();

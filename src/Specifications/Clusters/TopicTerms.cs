@@ -20,7 +20,12 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
     /// <summary>One of these must be in each row of a client's assignment. Null while there is no roster.</summary>
     public BrokerSet? Registered { get; init; }
 
+    /// <summary>The brokers that get replicas only if a client names them.</summary>
+    public ImmutableArray<BrokerId> OnlyByName { get; init; } = [];
+
     private ImmutableArray<BrokerId> Known => [.. Live, .. Down];
+
+    private ImmutableArray<BrokerId> Usable => [.. Known.Except(OnlyByName)];
 
     public static ImmutableHashSet<ErrorCode> Those(params IEnumerable<(ErrorCode Error, bool Applies)> reasons) =>
         [.. reasons.Where(reason => reason.Applies).Select(reason => reason.Error)];
@@ -36,7 +41,7 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
                 || (Settings.FoldersIgnoreCase && other.Equals(topic.Name, StringComparison.OrdinalIgnoreCase))))),
         (ErrorCode.InvalidPartitions, CountOf(topic) < 1 || Earlier + CountOf(topic) > Settings.MaxPartitions),
         (ErrorCode.InvalidReplicationFactor,
-            topic.Assignment.IsEmpty && (SizeOf(topic) < 1 || SizeOf(topic) > Known.Length)),
+            topic.Assignment.IsEmpty && (SizeOf(topic) < 1 || SizeOf(topic) > Usable.Length)),
         (ErrorCode.InvalidRequest,
             !topic.Assignment.IsEmpty && (topic.Partitions, topic.ReplicationFactor) != (-1, -1)),
         (ErrorCode.InvalidReplicaAssignment,
@@ -49,7 +54,7 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
         old is not [[_, ..] first, ..] ? [ErrorCode.UnknownTopicOrPartition] : Those(
             (ErrorCode.InvalidPartitions, growth.Count <= old.Length
                 || Math.Max(growth.Count, Earlier + growth.Count - old.Length) > Settings.MaxPartitions),
-            (ErrorCode.InvalidReplicationFactor, growth.Assignment.IsEmpty && first.Length > Known.Length),
+            (ErrorCode.InvalidReplicationFactor, growth.Assignment.IsEmpty && first.Length > Usable.Length),
             (ErrorCode.InvalidReplicaAssignment,
                 !growth.Assignment.IsEmpty && (old.Length + growth.Assignment.Length != growth.Count
                 || !growth.Assignment.All(row =>
@@ -65,7 +70,7 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
         var added = rows.Skip(old.Length).ToList();
         var leads = Live.Select(id => added.Count(row => row is [var leader, ..] && leader == id)).ToList();
         return rows.Length == count && old.Concat(chosen).Zip(rows).All(pair => pair.First.SequenceEqual(pair.Second))
-            && (chosen.Count > 0 || (added.TrueForAll(row => AreReplicas(row, size) && row.All(Known.Contains))
+            && (chosen.Count > 0 || (added.TrueForAll(row => AreReplicas(row, size) && row.All(Usable.Contains))
                 && (Live.IsEmpty || (leads.Max() - leads.Min() <= 1 && added.TrueForAll(IsSpread)))));
 
         bool IsSpread(ImmutableArray<BrokerId> row) => row.Take(Live.Length).All(Live.Contains)

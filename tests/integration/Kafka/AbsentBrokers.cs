@@ -8,6 +8,7 @@ using Reference.Integration.ZooKeeper.Servers;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using Blob = Reference.Coordination.Blob;
+using Permissions = Reference.Coordination.Permissions;
 
 namespace Reference.Integration.Kafka;
 
@@ -68,6 +69,75 @@ public sealed class AbsentBrokers : ConfiguredCluster
         Assert.Empty(await session.Client.GetChildrenAsync("/admin/missed_deletions/2"));
     }
 
+    [Fact, Trait("Rule", "CTRL-DELETE-5")]
+    public async Task An_old_missed_deletion_spares_an_in_sync_log_that_has_lost_its_id()
+    {
+        _controller = await Start(1);
+        await Create(_controller, "t", [1]);
+        await Produce(_controller, "t", Batch("first"));
+        await Stop(1);
+        File.Delete(Path.Combine(Folder.At("1"), "t-0", "partition.metadata"));
+        await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
+        foreach (var below in new[] { "", "/1", "/1/t:AAAAAAAAQAAAAAAAAAAAAQ" })
+            await session.Client.CreateAsync($"/admin/missed_deletions{below}", Blob.None);
+
+        _controller = await Start(1);
+
+        await Until(async () => (await Fetch(_controller, "t")).Error == ErrorCode.None);
+        Assert.Equal(1, (await Produce(_controller, "t", Batch("second"))).BaseOffset);
+        Assert.Empty(await session.Client.GetChildrenAsync("/admin/missed_deletions/1"));
+    }
+
+    [Fact, Trait("Rule", "CTRL-STORE-2")]
+    public async Task A_controller_that_may_not_store_a_missed_deletion_keeps_its_seat_and_waits_for_the_broker()
+    {
+        await StartWithTopic();
+        await StopSecond();
+        var epoch = await PartsOf(1).Cluster.ReadControllerEpoch();
+        await DenyCreationBelow("/admin");
+
+        var deleted = Delete();
+        await Until(() => Task.FromResult(WhyNotHealthy(1)?.Contains("missed_deletions") == true));
+        await Start(2);
+
+        await deleted;
+        Assert.Equal(epoch, await PartsOf(1).Cluster.ReadControllerEpoch());
+    }
+
+    [Fact, Trait("Rule", "CTRL-REG-11")]
+    public async Task A_controller_that_may_not_create_the_roster_takes_no_broker_for_mistyped()
+    {
+        await Start(1);
+        await Stop(1);
+        await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
+        await DenyCreationBelow("/brokers");
+        await session.Client.DeleteAsync("/brokers/known");
+
+        var created =
+            await TryCreate(await Start(1), new() { Name = "t", Assignments = [new() { BrokerIds = [1, 2] }] });
+
+        Assert.Equal(ErrorCode.None, created.Error);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REG-11")]
+    public async Task A_downgraded_broker_is_legacy_until_it_is_upgraded_again()
+    {
+        await StartWithTopic();
+        await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
+        var registration = (await session.Client.GetDataAsync("/brokers/ids/2")).Data;
+        await StopSecond();
+
+        await session.Client.CreateAsync("/brokers/ids/2", registration);
+        await Until(IsLegacy);
+        await session.Client.DeleteAsync("/brokers/ids/2");
+        await Start(2);
+
+        Assert.False(await IsLegacy());
+
+        async Task<bool> IsLegacy() =>
+            (await session.Client.GetDataAsync("/brokers/known")).Data.Memory.Span.IndexOf("\"legacy\":[2]"u8) >= 0;
+    }
+
     [Fact, Trait("Rule", "CTRL-DELETE-2")]
     public async Task DeleteTopics_removes_a_topic_that_a_tool_has_assigned_to_a_mistyped_broker()
     {
@@ -120,6 +190,12 @@ public sealed class AbsentBrokers : ConfiguredCluster
         await Start(2);
         await Create(_controller, "t", [1, 2], settings);
         Assert.Equal(ErrorCode.None, (await Produce(_controller, "t", Batch("old"))).Error);
+    }
+
+    private async Task DenyCreationBelow(string path)
+    {
+        await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
+        await session.Client.SetAclAsync(path, new([new(Permissions.All & ~Permissions.Create, "world", "anyone")]));
     }
 
     private async Task StopSecond()

@@ -113,6 +113,23 @@ public sealed class ServerFaults(ITestOutputHelper output)
         Assert.Same(controller, await cluster.LeaderAsync("orders", 1));
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task CreateTopicAsync_waits_for_a_resumed_broker_to_register_again()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Log = output.WriteLine });
+        var controller = await cluster.ControllerAsync();
+        var others = cluster.Brokers.Where(broker => broker != controller).ToList();
+        others[0].Kill();
+        others[1].Pause();
+        await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(30));
+        await cluster.ControllerAsync();
+
+        others[1].Resume();
+        await cluster.CreateTopicAsync("orders", partitions: 2, replicationFactor: 1);
+
+        Assert.NotSame(await cluster.LeaderAsync("orders", 0), await cluster.LeaderAsync("orders", 1));
+    }
+
     /// <summary>A controller that reaches no other broker resigns, and so interrupts the creation.</summary>
     [Fact]
     public async Task The_last_running_broker_creates_a_topic_once()

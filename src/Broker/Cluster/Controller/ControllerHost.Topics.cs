@@ -19,7 +19,7 @@ public sealed partial class ControllerHost
     /// response for the client.</summary>
     public async Task<CreateTopicsResponse> CreateTopicsAsync(CreateTopicsRequest request)
     {
-        await HearOfNewBrokersAsync([.. request.Topics.SelectMany(t => t.Assignments).SelectMany(a => a.BrokerIds)])
+        await AwaitRegistrationsAsync([.. request.Topics.SelectMany(t => t.Assignments).SelectMany(a => a.BrokerIds)])
             .ConfigureAwait(false);
         var answer = (AnswerTopics)await Call(
             call => new CreateTopics(
@@ -31,7 +31,7 @@ public sealed partial class ControllerHost
     }
 
     /// <summary>A client that has just started a broker can be faster than the controller's watch.</summary>
-    private async Task HearOfNewBrokersAsync(HashSet<int> named)
+    private async Task AwaitRegistrationsAsync(HashSet<int> named)
     {
         if (ReadRegistered is null || !await LacksOneAsync().ConfigureAwait(false)) return;
         named.IntersectWith(await ReadRegistered().ConfigureAwait(false));

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Reference.Clients.ZooKeeper;
@@ -17,16 +18,18 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
     private readonly ZnodeFollower _follower = new(Purpose, clock, log);
     private readonly TaskCompletionSource _entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The broker epochs in the metadata when the registrations were last read.</summary>
-    private BrokerEpoch[] _seen = [];
+    /// <summary>The brokers in the controller's latest metadata.</summary>
+    private volatile (BrokerId, BrokerEpoch)[] _live = [];
 
     /// <summary>Returns after the first read.</summary>
     public Task StartAsync(EnsembleSession session, CancellationToken closing)
     {
         cluster.Background.Run(_follower.RunAsync(session, UpdateAsync, closing));
-        cluster.ViewChanged += (before, after, isFirst) =>
+        cluster.ViewChanged += (_, view, mayHaveMissedDeletion) =>
         {
-            if (isFirst || !EpochsIn(before).SequenceEqual(EpochsIn(after))) _follower.WakeUp();
+            var before = _live;
+            _live = [.. view.Brokers.Where(b => b.Key >= 0).Select(b => (new BrokerId(b.Key), b.Value.Epoch))];
+            if (mayHaveMissedDeletion || !Enumerable.SequenceEqual(before, _live)) _follower.WakeUp();
         };
         return _follower.FirstRead;
     }
@@ -38,41 +41,36 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
         return _entered.Task;
     }
 
-    private static BrokerEpoch[] EpochsIn(ClusterView view) => [.. view.Brokers.Values.Select(broker => broker.Epoch)];
-
     private async Task<bool> UpdateAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
     {
-        var isRegistered = cluster.SelfEpoch != BrokerEpoch.Unknown;
+        var epoch = cluster.SelfEpoch;
         try
         {
-            while (!await TryUpdateAsync(client, watcher, isRegistered).ConfigureAwait(false)) { }
+            while (!await TryUpdateAsync(client, watcher, epoch).ConfigureAwait(false)) { }
             return true;
         }
         finally
         {
-            if (isRegistered) _entered.TrySetResult();
+            if (epoch != BrokerEpoch.Unknown) _entered.TrySetResult();
         }
     }
 
     /// <summary>Returns false if somebody else has changed the znode meanwhile.</summary>
-    private async Task<bool> TryUpdateAsync(ZooKeeperClient client, Action<WatchedEvent> watcher, bool isRegistered)
+    private async Task<bool> TryUpdateAsync(ZooKeeperClient client, Action<WatchedEvent> watcher, BrokerEpoch epoch)
     {
         try
         {
             var stat = await client.ExistsAsync(Path, watcher).ConfigureAwait(false);
-            var stored =
-                stat is null ? Roster.Empty : Parse((await client.GetDataAsync(Path).ConfigureAwait(false)).Data);
-            report(stored);
-            if (!isRegistered) return true;
+            var stored = stat is null ? null : Parse((await client.GetDataAsync(Path).ConfigureAwait(false)).Data);
+            var next = stored ?? StoredRoster.Empty;
+            if (epoch != BrokerEpoch.Unknown) next = next.UpdatedBy(cluster.Self, epoch, _live);
+            // If the write is denied, new legacy marks still count, but a roster that was never stored doesn't.
+            if (stored is not null) report(next.Roster);
+            if (epoch == BrokerEpoch.Unknown || next == stored) return true;
 
-            var epochs = EpochsIn(cluster.View);
-            var others = stored.Known.Contains(cluster.Self) && epochs.SequenceEqual(_seen) ? []
-                : await Registrations.ReadAsync(client, cluster.Self).ConfigureAwait(false);
-            var next = stored.SeenBy(cluster.Self, [.. others.Select(other => new BrokerId(other.Id))],
-                [.. others.Where(other => other.Registration.IsKafka).Select(other => new BrokerId(other.Id))]);
             if (stat is not { } old) await client.CreateAsync(Path, DataOf(next)).ConfigureAwait(false);
-            else if (next != stored) await client.SetDataAsync(Path, DataOf(next), old.Version).ConfigureAwait(false);
-            _seen = epochs;
+            else await client.SetDataAsync(Path, DataOf(next), old.Version).ConfigureAwait(false);
+            report(next.Roster);
             return true;
         }
         catch (ZooKeeperException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists)
@@ -81,28 +79,35 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
         }
     }
 
-    private static Blob DataOf(Roster roster) => Blob.Wrap(ZnodeJson.Json(w =>
+    private static Blob DataOf(StoredRoster stored) => Blob.Wrap(ZnodeJson.Json(w =>
     {
         w.WriteNumber("version", 1);
-        ZnodeJson.WriteBrokers(w, "brokers", roster.Known);
-        ZnodeJson.WriteBrokers(w, "legacy", roster.Legacy);
+        ZnodeJson.WriteBrokers(w, "brokers", stored.Roster.Known);
+        ZnodeJson.WriteBrokers(w, "legacy", stored.Roster.Legacy);
+        w.WriteStartObject("vouched_epochs");
+        foreach (var (id, epoch) in stored.Vouched)
+            w.WriteNumber(id.Value.ToString(CultureInfo.InvariantCulture), epoch);
+        w.WriteEndObject();
     }));
 
-    private Roster Parse(Blob data)
+    private StoredRoster? Parse(Blob data)
     {
         try
         {
             using var json = JsonDocument.Parse(data.Memory);
-            return new(BrokersIn("brokers"), BrokersIn("legacy"));
+            var vouched = json.RootElement.GetProperty("vouched_epochs").EnumerateObject().ToImmutableSortedDictionary(
+                one => new BrokerId(int.Parse(one.Name, CultureInfo.InvariantCulture)), one => one.Value.GetInt64());
+            return new(new(BrokersIn("brokers"), BrokersIn("legacy")), vouched);
 
             BrokerSet BrokersIn(string key) =>
                 [.. ZnodeJson.Brokers(json.RootElement.GetProperty(key)).Where(broker => broker.Value >= 0)];
         }
         catch (Exception e) when (
-            e is JsonException or FormatException or KeyNotFoundException or InvalidOperationException)
+            e is JsonException or FormatException or KeyNotFoundException or InvalidOperationException
+                or OverflowException or ArgumentException)
         {
-            log.LogWarning("the znode {Path} is no list of brokers, so the running ones write it anew", Path);
-            return Roster.Empty;
+            log.LogWarning("the znode {Path} is malformed, and will be rebuilt from the registered brokers", Path);
+            return null;
         }
     }
 }

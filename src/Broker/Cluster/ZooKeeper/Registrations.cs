@@ -36,7 +36,9 @@ internal static class Registrations
         try
         {
             await client.SyncAsync().ConfigureAwait(false);
-            return [.. (await ReadAsync(client, except: BrokerId.None).ConfigureAwait(false)).Select(one => one.Id)];
+            var names = await client.GetChildrenAsync(MetadataKey.Brokers.Path).ConfigureAwait(false);
+            return [.. names.Select(name => int.TryParse(name, CultureInfo.InvariantCulture, out var id) ? id : -1)
+                .Where(id => id >= 0)];
         }
         catch (ZooKeeperException)
         {

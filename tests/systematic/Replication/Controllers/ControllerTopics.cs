@@ -180,7 +180,7 @@ public class ControllerTopicsTests
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", 1, 3));
         var absent = cluster.Nodes.Keys.First(id => id != cluster.Active.Id);
-        var roster = Roster.Empty.SeenBy(cluster.Active.Id, [.. cluster.Nodes.Keys], ofKafka: []);
+        var roster = new Roster([.. cluster.Nodes.Keys], Legacy: [absent]);
         cluster.Take(cluster.Active, forController: true, new RosterRead(roster));
         cluster.Kill(absent);
         cluster.EndSession(absent);
