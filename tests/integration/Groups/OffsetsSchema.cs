@@ -45,10 +45,10 @@ public sealed class OffsetsSchema
 
     [Theory]
     [InlineData("0000 0000000000000009 0001 6d 0000000000000005")]
-    [InlineData("0001 0000000000000009 0001 6d 0000000000000005 0000000000000006")]
+    [InlineData("0001 0000000000000009 0001 6d 0000000000000005 0000000000000006", 6L)]
     [InlineData("0002 0000000000000009 0001 6d 0000000000000005")]
-    public void Committed_offsets_of_earlier_Kafka_releases_can_be_read(string value) =>
-        Assert.Equal(new OffsetRecord("g", new("t", 2), new(9, -1, "m", 5)),
+    public void Committed_offsets_of_earlier_Kafka_releases_can_be_read(string value, long? expiresMs = null) =>
+        Assert.Equal(new OffsetRecord("g", new("t", 2), new(9, -1, "m", 5) { ExpiresMs = expiresMs }),
             OffsetsRecords.Of(Bytes("0000 0001 67 0001 74 00000002"), Bytes(value)));
 
     [Fact]
