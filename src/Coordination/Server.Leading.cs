@@ -34,8 +34,8 @@ public partial class Server
     /// <summary>A transaction can be several times as large as its request: <c>auth</c> expands, and each byte of a
     /// text that isn't UTF-8 becomes three. A reconfig logs only a limited number of short lines.</summary>
     [Rule("COORD-PREP-10")]
-    private bool IsTooLarge(Header header, Operation operation) => settings.MaxTransactionBytes > 0
-        && operation is not Reconfigure && EncodedSize?.Invoke(new(header, operation)) > settings.MaxTransactionBytes;
+    private bool IsTooLarge(Header header, Operation operation) => operation is not Reconfigure
+        && settings.EncodedSize?.Invoke(new(header, operation)) > settings.MaxTransactionBytes;
 
     /// <summary>Returns an error if the session has expired or has moved. A request to close the session is accepted
     /// from any connection, because no write can follow it, so it can't break the order of writes.</summary>

@@ -21,10 +21,6 @@ public partial class Server(Settings settings)
 
     protected Settings Settings => settings;
 
-    /// <summary>A pure function that returns the bytes of a transaction in the host's encoding. It is null if the host
-    /// doesn't encode transactions.</summary>
-    public Func<Transaction, int>? EncodedSize { get; init; }
-
     /// <summary>Returns the state of a server that has just started. The server has no leader yet, and serves no
     /// clients.</summary>
     public ServerState InitialState(ServiceState service) => new() { Committed = service };

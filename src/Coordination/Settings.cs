@@ -51,7 +51,11 @@ public sealed record Settings(ServerId Me)
     /// does.</summary>
     public int ReadOnlyAfterMs { get; init; }
 
-    /// <summary>The largest transaction that this server proposes, as <see cref="Server.EncodedSize"/> measures it.
-    /// With 0, there is no limit.</summary>
-    public int MaxTransactionBytes { get; init; }
+    /// <summary>The largest transaction that this server proposes, in the encoding of our own ensemble. It has no
+    /// effect in other hosts.</summary>
+    public int MaxTransactionBytes { get; init; } = int.MaxValue;
+
+    /// <summary>A pure function that returns the size of an encoded transaction, or null if the host has
+    /// none.</summary>
+    internal Func<Transaction, int>? EncodedSize { get; init; }
 }

@@ -43,7 +43,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot)
             : recovered.SnapshotParts is { } parts ? SnapshotCodec.ReadParts(parts)
             : Service.ServiceState.Initial;
-        var server = new Service.Server(serverSettings) { EncodedSize = Measure };
+        var server = new Service.Server(serverSettings with { EncodedSize = Measure });
         var observers = ObserversOf(serverSettings, service);
         // A test's observer of ZAB may follow the service, too.
         if (observer is IStepObserver<Service.ServerState, Service.Input, Service.Effect> both) observers.Add(both);

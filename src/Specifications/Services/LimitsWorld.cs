@@ -14,6 +14,9 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
     private const string Folder = "/zookeeper/quota";
     private const long MaxTtlMs = (1L << 40) - 1;
 
+    /// <summary>In this world, only a setData has an encoded size: that of its path and its data.</summary>
+    private const int MaxSetBytes = 7;
+
     private static readonly string[] Roots = ["/a", "/a/b"], All = [.. Roots, "/a/b/c", "/a/bc", "/ab"];
     private static readonly ServerId Me = new(1);
 
@@ -58,6 +61,9 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
             Config = Dice.AnyOf("", "server.1=a:1:2"),
             AllowsReconfig = !Dice.OneIn(4),
             SkipsAcls = !Dice.OneIn(4),
+            MaxTransactionBytes = MaxSetBytes,
+            EncodedSize = txn =>
+                txn.Operation is SetData set && All.Contains(set.Path) ? set.Path.Length + set.Data.Length : 0,
         };
         Note(() => $"the server starts with {_settings}");
         Boot(ServerNode.Start(rules.New<Server>(_settings)));
@@ -135,6 +141,7 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
         var (data, old) = (AnyData(), _znodes.GetValueOrDefault(path));
         var error = Ask(Requests.Set(path, data));
         RequireReason("COORD-QUOTA-2", error, (ErrorCode.NoNode, old is null),
+            (ErrorCode.BadArguments, path.Length + data.Length > MaxSetBytes),
             (ErrorCode.QuotaExceeded, old is not null && Exceeds(path, 0, data.Length - old.Bytes)));
         if (error == ErrorCode.Ok && old is not null)
             _znodes = _znodes.SetItem(path, old with { Bytes = data.Length, AtMs = _wallMs });

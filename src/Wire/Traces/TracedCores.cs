@@ -33,7 +33,7 @@ public static class TracedCores
     public static readonly TracedCore<ServerState, Coordination.Input, Coordination.Effect> Service = new("service",
         header => (
             new Server((Settings)header[0]).InitialState((ServiceState)header[1]),
-            new Server((Settings)header[0]) { EncodedSize = txn => Peers.TransactionCodec.Encode(txn, new()) }.Take),
+            new Server((Settings)header[0] with { EncodedSize = t => Peers.TransactionCodec.Encode(t, new()) }).Take),
         Invariants.OfServers, Invariants.OfSteps)
     {
         QuickHash = QuickHash,
