@@ -60,8 +60,8 @@ public sealed partial class EnsembleLoop : IReplicatedService
 
     long? IReplicatedService.WallMsOf(Payload transaction) => TransactionOf(transaction).Header.WallMs;
 
-    bool IReplicatedService.HasUserData(IEnumerable<(Zxid Zxid, Payload Txn)> undelivered) =>
-        _userData.IsIn(_service.State, undelivered.Select(entry => (entry.Zxid.Value, TransactionOf(entry.Txn))));
+    bool IReplicatedService.HasUserData(IEnumerable<(Zxid Zxid, Payload Txn)> undelivered, bool countsDeleted) =>
+        _userData.IsIn(_service.State, undelivered.Select(e => (e.Zxid.Value, TransactionOf(e.Txn))), countsDeleted);
 
     void IReplicatedService.Take(object input) => Take((Service.Input)input);
 

@@ -112,6 +112,7 @@ internal sealed partial class BroadcastLoop
         {
             Files = _settings.FollowsFiles ? _files.SetItem(Rules.Settings.Self, Rules.Configured) : _files.Clear(),
             Foreign = _foreign,
+            HasUserData = _origin.HasUserData,
         };
         foreach (var effect in _reconfig.Take(report).Effects) Run(effect, s.Durable);
     }

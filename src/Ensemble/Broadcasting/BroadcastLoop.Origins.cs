@@ -41,8 +41,13 @@ internal sealed partial class BroadcastLoop
         HasQuorum: _isActive && Rules.MembersOf(State).Voters.Count > 1, first);
 
     /// <summary>At its start, the service has only the snapshot, because ZAB delivers the log under a leader.</summary>
-    private bool HasUserDataOnDisk() => _service.HasUserData(
+    private bool HasUserDataOnDisk() => ServiceHasUserData(
         State.Durable.History.Entries.Where(e => e.Zxid > _service.Applied).Select(e => (e.Zxid, e.Txn)));
+
+    /// <summary>An ensemble that serves only locks is empty between them. So deleted znodes count, except at a sole
+    /// voter that doesn't serve yet.</summary>
+    private bool ServiceHasUserData(IEnumerable<(Zxid, Payload)> undelivered) =>
+        _service.HasUserData(undelivered, countsDeleted: _isActive || !IsAlone);
 
     private bool IsAlone => Rules.MembersOf(State).HasQuorum([Self]);
 
@@ -63,7 +68,7 @@ internal sealed partial class BroadcastLoop
         if (id != known) Storage.Add(id!);
         if (id is { IsCommitted: true } && known is not { IsCommitted: true })
             _logger.LogInformation("the ensemble has the id {Id}", id.Name);
-        var hasUserData = (_origin.HasUserData && !_isActive) || _service.HasUserData([]);
+        var hasUserData = (_origin.HasUserData && !_isActive) || ServiceHasUserData([]);
         var origin = OriginOf(id, _origin.First) with { HasUserData = hasUserData };
         if (origin == _origin) return;
         _origin = origin;

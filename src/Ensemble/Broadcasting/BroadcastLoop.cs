@@ -250,7 +250,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     private void Flush()
     {
         EndProbeIfDone();
-        if (!_origin.HasUserData && _service.HasUserData([])) AgreeOnId();
+        if (!_origin.HasUserData && ServiceHasUserData([])) AgreeOnId();
         // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
         if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
         if (AllowsChanges) ReportZab();

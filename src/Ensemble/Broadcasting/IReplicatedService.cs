@@ -36,7 +36,8 @@ internal interface IReplicatedService
 
     /// <summary>Returns whether the state may hold something that clients have stored, once these transactions are
     /// applied too.</summary>
-    bool HasUserData(IEnumerable<(Zxid Zxid, Payload Txn)> undelivered) => Applied != Zxid.Zero || undelivered.Any();
+    bool HasUserData(IEnumerable<(Zxid Zxid, Payload Txn)> undelivered, bool countsDeleted) =>
+        Applied != Zxid.Zero || undelivered.Any();
 
     /// <summary>Handles an input from <see cref="BroadcastLoop.Add"/> or <see cref="InputFor"/>.</summary>
     void Take(object input);

@@ -12,23 +12,22 @@ internal sealed class UserData(Func<Tree, string, bool>? isStartupZnode)
 
     private Tree? _knownEmpty;
 
-    public bool IsIn(ServerState server, IEnumerable<(long Zxid, Transaction Txn)> undelivered)
+    public bool IsIn(ServerState server, IEnumerable<(long Zxid, Transaction Txn)> undelivered, bool countsDeleted)
     {
         var (state, writes) = (server.Committed, 0);
-        // An ensemble that serves only locks is empty between them.
-        if (isStartupZnode is null && server.IsInEpoch && state.Tree.Find("/")!.Pzxid > 0) return true;
-        if (IsIn(state.Tree)) return true;
+        if (IsIn(state.Tree, countsDeleted)) return true;
         foreach (var (zxid, txn) in undelivered)
         {
             var next = state.Apply(zxid, txn).State;
             if (!ReferenceEquals(next.Tree, state.Tree) && ++writes > MaxPreviewedWrites) return true;
             state = next;
         }
-        return IsIn(state.Tree);
+        return IsIn(state.Tree, countsDeleted);
     }
 
-    private bool IsIn(Tree tree)
+    private bool IsIn(Tree tree, bool countsDeleted)
     {
+        if (countsDeleted && isStartupZnode is null && tree.Find("/")!.Pzxid > 0) return true;
         if (ReferenceEquals(tree, _knownEmpty)) return false;
         foreach (var (path, znode) in tree.Nodes)
             if (Paths.IsReserved(path)

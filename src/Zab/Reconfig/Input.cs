@@ -36,6 +36,9 @@ internal sealed record ZabChanged(NodeState Zab, bool IsServing, bool HasStoredF
     /// <summary>The servers at whose addresses another ensemble has answered.</summary>
     public ImmutableSortedDictionary<NodeId, OtherEnsemble> Foreign { get; init; } =
         ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty;
+
+    /// <summary>Whether clients have stored anything on this server (ZAB-ID-3).</summary>
+    public bool HasUserData { get; init; }
 }
 
 /// <summary>A server of another ensemble, which has answered at a peer's address.</summary>

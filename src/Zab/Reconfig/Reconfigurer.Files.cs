@@ -66,8 +66,10 @@ internal partial class Reconfigurer
         var others = (mayGrow ? RivalsAmong(i.Foreign) : i.Foreign.Keys)
             .Where(zab.Configured.Voters.Contains).ToLookup(id => i.Foreign[id].IsAlone);
         var (alone, ensembles) = (others[true], others[false].GroupBy(id => i.Foreign[id].Id));
+        // Until a member has caught up, it can't tell whether its ensemble has data.
+        var mayGiveWay = members.HasQuorum([Self]) || i is { IsServing: true, HasUserData: false };
         return !members.IsRequested && (ensembles.Any(zab.Configured.HasQuorum)
-            || alone.Any(id => zab.Configured.HasQuorum([id]) || i.Foreign[id].Misplaced == Self));
+            || alone.Any(id => zab.Configured.HasQuorum([id]) || (mayGiveWay && i.Foreign[id].Misplaced == Self)));
     }
 
     /// <summary>Returns the voters in the config file that are of another ensemble, and don't give way. While there

@@ -1,4 +1,5 @@
 using Reference.Coordination;
+using Reference.Hosting;
 using static Reference.Integration.Ensemble.ConfiguredServer;
 using static Reference.Integration.Ensemble.FolderUse;
 
@@ -11,7 +12,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
     private static readonly int[] All = [1, 2, 3];
 
     [Theory, Trait("Tier", "Full"), MemberData(nameof(FolderPairs.All), MemberType = typeof(FolderPairs))]
-    public async Task Only_a_dataDir_without_znodes_gives_way(FolderUse one, FolderUse two, int first)
+    public async Task A_server_whose_dataDir_has_znodes_never_exits(FolderUse one, FolderUse two, int first)
     {
         int[] order = [first, 3 - first];
         foreach (var id in order) await RunAlone(id, id == 1 ? one : two);
@@ -66,9 +67,31 @@ public sealed class StandaloneFolderTests : EditedEnsemble
 
         Start(1, All);
 
-        await UntilAsync(() => Servers[1].Running.IsCompleted || All[1..].All(id => Servers[id].Running.IsCompleted));
-        foreach (var id in All[1..]) await GivesWay(id);
+        await UntilAsync(() => Servers.Values.Any(server => server.Running.IsCompleted));
+        await Servers[1].ServingAsync();
+        foreach (var id in All[1..]) await UntilWarned(id, $"stop server {id}, move its data folder aside");
+        foreach (var id in All[1..]) Assert.True(await Record.ExceptionAsync(() => Stop(id)) is null or UserError);
+        foreach (var id in All[1..]) await Replace(id);
         await UntilAllServe(1);
+    }
+
+    [Theory, Trait("Tier", "Full"), InlineData(WithData), InlineData(WithoutData)]
+    public async Task A_member_that_has_missed_all_writes_rejoins_despite_a_leftover_standalone_folder(FolderUse use)
+    {
+        await Task.WhenAll(All.Select(id => Start(id, All).ServingAsync()));
+        await Stop(1);
+        await Restart(2, All);
+        await Use(2, use);
+        await Stop(2, 3);
+        Directory.Delete(Folder.At("3"), recursive: true);
+        await RunAlone(3, WithData);
+
+        foreach (var id in (int[])[1, 3]) Start(id, All);
+        await UntilWarned(1, "no link to server 3");
+        Start(2, All);
+
+        await GivesWay(3);
+        await UntilAllServe(use == WithData ? [2] : []);
     }
 
     [Fact, Trait("Tier", "Full")]
@@ -105,12 +128,16 @@ public sealed class StandaloneFolderTests : EditedEnsemble
     private async Task RunAlone(int id, FolderUse use)
     {
         if (use == Empty) return;
-        await using (var client = await Start(id, []).ConnectAsync())
-        {
-            await client.CreateAsync($"/of-{id}", Blob.None);
-            if (use == WithoutData) await client.DeleteAsync($"/of-{id}");
-        }
+        Start(id, []);
+        await Use(id, use);
         await Stop(id);
+    }
+
+    private async Task Use(int id, FolderUse use)
+    {
+        await using var client = await Servers[id].ConnectAsync();
+        await client.CreateAsync($"/of-{id}", Blob.None);
+        if (use == WithoutData) await client.DeleteAsync($"/of-{id}");
     }
 
     private async Task GivesWay(int id)

@@ -42,7 +42,7 @@ public sealed class StandaloneControllerTests : IAsyncLifetime
 
     [Theory, InlineData("")]
     [InlineData("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS")]
-    public async Task The_znodes_of_a_brokers_start_and_of_add_scram_are_no_user_data(string more)
+    public async Task Starting_a_broker_or_formatting_with_add_scram_creates_no_user_data(string more)
     {
         await RunAlone(2, WithData, "controller");
         _nodes.Write(1, "broker,controller", _nodes.Voters(1));

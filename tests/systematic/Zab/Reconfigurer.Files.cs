@@ -54,6 +54,21 @@ public class EditedFilesTests
         Assert.Equal(stops, rules.Take(rules.Initial, report).Effects is [RefuseStart]);
     }
 
+    [Theory, InlineData(false, false, false), InlineData(true, true, false), InlineData(true, false, true)]
+    public void A_member_stops_for_a_standalone_server_only_if_it_serves_without_user_data(
+        bool isServing, bool hasUserData, bool stops)
+    {
+        var rules = new FileEdit([1, 2, 3], [1, 2, 3]).RulesOf(new(1), isEdited: true, isFounder: true);
+        var member = Peer.Recover(Durable.New with { Founders = [new(1), new(2), new(3)] });
+        var report = new ZabChanged(member, isServing, true)
+        {
+            Foreign = ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty.Add(new(3), new(7, true, new(1), "")),
+            HasUserData = hasUserData,
+        };
+
+        Assert.Equal(stops, rules.Take(rules.Initial, report).Effects is [RefuseStart]);
+    }
+
     [Theory, Trait("Rule", "ZAB-RECONF-11"), InlineData(true), InlineData(false)]
     public void A_leader_changes_membership_only_if_every_connected_member_has_sent_its_config_file(bool hasSent)
     {
