@@ -18,7 +18,6 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     private readonly byte[] _window = ArrayPool<byte>.Shared.Rent(WindowSize);
     private int _windowStart, _windowLength;
     private long _expected = segment.BaseOffset;        // the end of the previous batch
-    private int? _readsUpTo;
 
     /// <summary>The position of the current batch in the file. When no valid batch is left, the position is at the end
     /// of the file, or where corrupt data begins.</summary>
@@ -31,10 +30,6 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     public long MaxTimestamp { get; private set; }
     public ProducerBatch Producer { get; private set; }
     internal bool IsControl { get; private set; }
-    internal int RecordCount { get; private set; }
-
-    /// <summary>The unverified header of the next batch, which the file must have.</summary>
-    internal ReadOnlySpan<byte> NextHeader => BytesAt(Position + Size, RecordBatch.HeaderSize);
 
     /// <summary>Describes the damage that the scanner has found in the file, or null if it has found none.</summary>
     public string? Fault { get; private set; }
@@ -69,10 +64,6 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
             scanner.TryStartAt(at - 1, offset - 1, exactly: false);
         return scanner;
     }
-
-    /// <summary>Scans some bytes, before which the log ends at <paramref name="expected"/>.</summary>
-    internal static BatchScanner Over(Segment segment, int position, int length, long expected) =>
-        new(segment, position) { _expected = expected, _readsUpTo = position + length };
 
     /// <summary>Verifies the batch at a position, before which the log ends at <paramref name="expected"/>.</summary>
     internal static void Verify(Segment segment, int position, long expected)
@@ -167,7 +158,7 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
             return $"the batch can't have the offsets {batch.BaseOffset} to {batch.LastOffset}";
         (Size, BaseOffset, LastOffset, LeaderEpoch, MaxTimestamp) =
             ((int)size, batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch, batch.MaxTimestamp);
-        (Producer, IsControl, RecordCount) = (batch.Producer, batch.IsControl, batch.Count);
+        (Producer, IsControl) = (batch.Producer, batch.IsControl);
         var crc = batch.Crc;
         return verify && crc != CrcOf(position + RecordBatch.AttributesAt, position + (int)size)
             ? "the batch has a wrong checksum"
@@ -194,7 +185,6 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
         if (position < _windowStart || position + minBytes > _windowStart + _windowLength)
         {
             var wanted = _windowLength == 0 ? FirstReadBytes : WindowSize;      // A search rarely needs more.
-            if (_readsUpTo is { } end) wanted = Math.Clamp(end - position, minBytes, WindowSize);
             _windowStart = position;
             _windowLength = segment.Log.Read(position, _window.AsSpan(0, wanted));
             if (_windowLength < minBytes)

@@ -24,14 +24,9 @@ public sealed partial class PartitionLog
 
     /// <param name="readerVerifies">Whether to leave the checksums of this process's batches to the reader.</param>
     [Rule("LOG-READ-1")]
-    internal RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below, bool readerVerifies) =>
-        Locate(offset, maxBytes, minOneBatch, below) is { } range
-            ? ReadBatches(range, below, readerVerifies)
-            : RecordSlice.Empty;
-
-    private ReadRange? Locate(long offset, int maxBytes, bool minOneBatch, long below)
+    internal RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below, bool readerVerifies)
     {
-        if (offset >= Math.Min(below, EndOffset)) return null;
+        if (offset >= Math.Min(below, EndOffset)) return RecordSlice.Empty;
         for (var at = IndexOf(offset); at < _segments.Count; at++)
         {
             var (segment, first) = (_segments[at], offset);
@@ -40,9 +35,11 @@ public sealed partial class PartitionLog
             if (position >= segment.Size) continue;
             var length = Math.Min(Math.Max(maxBytes, 0), segment.Size - position);
             if (minOneBatch && position + length < segment.Size) length = Math.Max(length, SizeAt(segment, position));
-            return length < RecordBatch.HeaderSize ? null : new(segment, position, length, first);
+            return length < RecordBatch.HeaderSize
+                ? RecordSlice.Empty
+                : ReadBatches(segment, position, length, first, below, readerVerifies);
         }
-        return null;
+        return RecordSlice.Empty;
     }
 
     /// <summary>Returns the first offset of the batch that contains the given offset. If no batch contains the offset,
@@ -56,10 +53,11 @@ public sealed partial class PartitionLog
         return offset;
     }
 
+    /// <param name="next">The offset at which the first batch begins, unless compaction has left a gap.</param>
     [Rule("LOG-READ-2")]
-    private RecordSlice ReadBatches(ReadRange range, long below, bool readerVerifies)
+    private RecordSlice ReadBatches(Segment segment, int position, int length, long next, long below,
+        bool readerVerifies)
     {
-        var (segment, position, length, next) = range;
         var buffer = Load(segment, position, length);
         var (whole, records) = (0, 0L);
         while (length - whole >= RecordBatch.HeaderSize)
@@ -164,8 +162,4 @@ public sealed partial class PartitionLog
             ? size
             : throw SegmentRecovery.Corrupt(segment, position, $"the batch can't have a size of {size} bytes");
     }
-
-    /// <summary>The bytes that a read may return. They may end inside a batch.</summary>
-    /// <param name="FirstOffset">Where the first batch begins, unless compaction has left a gap.</param>
-    private readonly record struct ReadRange(Segment Segment, int Position, int Length, long FirstOffset);
 }

@@ -2,14 +2,11 @@ using Reference.Wire.Batches;
 
 namespace Reference.Broker.Storage;
 
-/// <summary>Verifies batches for consumers, once for all that want the same ones.</summary>
+/// <summary>Lets the consumers of the same batches share one verification.</summary>
 public sealed partial class PartitionLog
 {
     /// <summary>Fewer bytes are verified about as fast as they are looked up.</summary>
     private const int MinSharedBytes = 16 * 1024;
-
-    /// <summary>A scan of more bytes would take more reads than an event loop may make.</summary>
-    private const int MaxScannedBytes = 16 << 20;
 
     private const int SharedForMs = 1000, MaxSharedReads = 256;
 
@@ -21,56 +18,33 @@ public sealed partial class PartitionLog
     [Rule("LOG-READ-7")]
     internal RecordSlice ReadShared(long offset, int maxBytes, bool minOneBatch, long below, int minLentBytes)
     {
-        if (Locate(offset, maxBytes, minOneBatch, below) is not { } range) return RecordSlice.Empty;
-        if (range.Length < Math.Min(MinSharedBytes, minLentBytes))
-            return ReadBatches(range, below, readerVerifies: false);
+        var segment = _segments[IndexOf(offset)];
+        ReadKey key = new(segment, _truncations, offset, maxBytes, Math.Min(below, segment.NextOffset));
+        if (_verified is not null && _clock.NowMs - _verifiedSinceMs > SharedForMs) _verified = null;
+        if (_verified?.GetValueOrDefault(key) is { } known && (minOneBatch || known.Length <= maxBytes)
+            && known.ModifiedMs == segment.Log.ModifiedMs)
+            return Repeat(segment, known, minLentBytes);
 
-        var segment = range.Segment;
-        ReadKey key = new(range, Math.Min(below, segment.NextOffset), _truncations, segment.Log.ModifiedMs);
-        if (_verified is not { Count: < MaxSharedReads } || _clock.NowMs - _verifiedSinceMs > SharedForMs)
-            (_verified, _verifiedSinceMs) = ([], _clock.NowMs);
-        if (_verified.TryGetValue(key, out var known)) return Serve(range, known, minLentBytes);
-        if (range.Length / 2 >= minLentBytes && range.Length <= MaxScannedBytes)
-            return Serve(range, _verified[key] = Scan(range, below), minLentBytes);
-
-        var read = ReadBatches(range, below, readerVerifies: false);
-        _verified[key] = new(read.Length, read.NextOffset, read.Records);
+        var read = Read(offset, maxBytes, minOneBatch, below);
+        if (read.Length >= Math.Min(MinSharedBytes, minLentBytes) && read.NextOffset <= segment.NextOffset)
+        {
+            if (_verified is not { Count: < MaxSharedReads }) (_verified, _verifiedSinceMs) = ([], _clock.NowMs);
+            _verified[key] = new(read.Position, read.Length, read.NextOffset, read.Records, segment.Log.ModifiedMs);
+        }
         return read.Length < minLentBytes ? read : LendInstead(read);
     }
 
-    /// <summary>Verifies batches through a buffer that fits into the processor's cache, as a whole read wouldn't.
-    /// </summary>
-    [Rule("LOG-READ-2")]
-    private VerifiedRead Scan(ReadRange range, long below)
+    private RecordSlice Repeat(Segment segment, VerifiedRead read, int minLentBytes)
     {
-        var (segment, position, length, first) = range;
-        if (segment.Log.Length < position + length)
-            throw SegmentRecovery.Corrupt(segment, position, SegmentRecovery.Shortened);
-        using var scanner = BatchScanner.Over(segment, position, length, first);
-        VerifiedRead read = default;
-        while (length - read.Length is >= RecordBatch.HeaderSize and var left
-            && SizeIn(scanner.NextHeader, segment, position + read.Length) <= left
-            && scanner.MoveToIntact() && scanner.LastOffset < below)
-        {
-            CheckEpoch(segment, scanner.Position, scanner.LastOffset, scanner.LeaderEpoch);
-            read = new(read.Length + scanner.Size, scanner.LastOffset + 1, read.Records + scanner.RecordCount);
-        }
-        return read;
-    }
-
-    private RecordSlice Serve(ReadRange range, VerifiedRead read, int minLentBytes)
-    {
-        var (segment, position, length) = (range.Segment, range.Position, read.Length);
-        if (length == 0) return RecordSlice.Empty;
-        _cursors.Remember(segment, read.NextOffset, position + length);
+        var (position, length, next, records, _) = read;
+        _cursors.Remember(segment, next, position + length);
         var slice = (length >= minLentBytes ? LendLoaded(segment, position, length) : null)
             ?? new(Load(segment, position, length), length);
-        return slice with { NextOffset = read.NextOffset, Position = position, Records = read.Records };
+        return slice with { NextOffset = next, Position = position, Records = records };
     }
 
-    /// <param name="ModifiedMs">Changes if anybody writes to the file.</param>
-    private readonly record struct ReadKey(ReadRange Range, long Below, int Truncations, long ModifiedMs);
+    private readonly record struct ReadKey(Segment Segment, int Truncations, long Offset, int MaxBytes, long Below);
 
-    /// <summary>The whole, intact batches with which a range begins.</summary>
-    private readonly record struct VerifiedRead(int Length, long NextOffset, long Records);
+    /// <param name="ModifiedMs">Shows whether anybody has written to the file since.</param>
+    private sealed record VerifiedRead(int Position, int Length, long NextOffset, long Records, long ModifiedMs);
 }

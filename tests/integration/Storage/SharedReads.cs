@@ -22,7 +22,7 @@ public sealed class SharedReads : IDisposable
     }
 
     [Fact]
-    public void Consumers_share_a_verification_for_one_second()
+    public void Fetches_of_the_same_batches_within_a_second_verify_their_checksums_once()
     {
         var first = Read();
         Assert.Equal(first, Read());
@@ -54,45 +54,6 @@ public sealed class SharedReads : IDisposable
         _log.TruncateTo(1);
         _log.Append(Batch(1, 30_000));
         Assert.Equal([.. Batch(0), .. Batch(1, 30_000)], Read());
-    }
-
-    [Fact, Trait("Rule", "LOG-READ-2"), Trait("Rule", "LOG-READ-5")]
-    public void A_scan_for_sendfile_returns_the_same_batches_and_finds_the_same_damage_as_a_read()
-    {
-        _log.Epochs.Replace([(0, 0)]);
-        _log.Append([.. Batch(2, 300_000), .. Batch(3)]);
-        AssertAlike();
-        foreach (var at in Enumerable.Range(2 * Batch(0).Length, 70).Append(330_000))
-        {
-            _file.FlipBit(at, 0);
-            AssertAlike();
-            _file.FlipBit(at, 0);
-        }
-        _file.SetLength(100_000);
-        Assert.Null(Outcome(1 << 20, minLentBytes: 1));
-
-        void AssertAlike() => Assert.All([30_000, 350_000, 1 << 20],
-            maxBytes => Assert.Equal(Outcome(maxBytes, minLentBytes: int.MaxValue), Outcome(maxBytes, 1)));
-
-        // A read may end before the damage, and leave it to the next one.
-        List<(int, long, long)>? Outcome(int maxBytes, int minLentBytes)
-        {
-            _clock.Advance(1001);
-            List<(int, long, long)> reads = [];
-            try
-            {
-                for (var next = 0L; _log.ReadShared(next, maxBytes, true, 3, minLentBytes) is { Length: > 0 } read;)
-                {
-                    reads.Add((read.Length, next = read.NextOffset, read.Records));
-                    read.Release();
-                }
-                return reads;
-            }
-            catch (CorruptFileException)
-            {
-                return null;
-            }
-        }
     }
 
     public void Dispose() => _log.Dispose();
