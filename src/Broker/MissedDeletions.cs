@@ -25,7 +25,7 @@ internal sealed class MissedDeletions(BrokerCluster cluster, ReplicaOrders repli
     /// <summary>A command for a topic's successor can overtake the watch, and must not find the old log.</summary>
     public async Task CatchUpBeforeAsync(LeaderAndIsrRequest request)
     {
-        if (!await replicas.MeetsOtherTopicIdAsync(request).ConfigureAwait(false)) return;
+        if (!await replicas.HasOtherTopicIdAsync(request).ConfigureAwait(false)) return;
         await cluster.Insist(Purpose, _ => cluster.ReadLatest(client => DeleteLogsAsync(client, watcher: null)))
             .ConfigureAwait(false);
         await Task.Yield();     // The command must not run on the client's thread.

@@ -52,7 +52,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
     }
 
     /// <summary>Returns whether a command names a partition whose log has another topic id, or none.</summary>
-    public Task<bool> MeetsOtherTopicIdAsync(LeaderAndIsrRequest request) => host.Ask(() => request.Topics.Any(topic =>
+    public Task<bool> HasOtherTopicIdAsync(LeaderAndIsrRequest request) => host.Ask(() => request.Topics.Any(topic =>
         topic.TopicId != Guid.Empty && topic.Partitions.Any(order =>
             host.Find(new(topic.Name, order.Index)) is { } old && old.TopicId != topic.TopicId.ToTopicUuid())));
 
@@ -64,7 +64,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             .Union(folders.Lost.Partitions).Where(id => byName.Contains(id.Topic)).ToList()).ConfigureAwait(false);
         var withoutId = await host.Ask(() => stored.FindAll(id => IdOf(id) == TopicUuid.None)).ConfigureAwait(false);
         var successors = await withoutId.InChunksAsync(id => cluster.ReadState(id)).ConfigureAwait(false);
-        var unneeded = withoutId.Where((_, at) => !MissedDeletion.Spares(cluster.Self, successors[at])).ToHashSet();
+        var needed = withoutId.Where((_, at) => MissedDeletion.IsCountedOn(cluster.Self, successors[at])).ToHashSet();
         await Task.Yield();     // The ZooKeeper client's thread must not wait for the disk.
         foreach (var id in stored) errands.Add(id, id, DeleteIfCovered, needsAllFolders: () => true);
         await errands.RunAsync(stored).ConfigureAwait(false);
@@ -74,7 +74,13 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         void DeleteIfCovered(PartitionId id)
         {
             var ofLog = IdOf(id);
-            if (ofLog == TopicUuid.None ? !unneeded.Contains(id) : byName[id.Topic].All(d => d.Id != ofLog)) return;
+            if (ofLog != TopicUuid.None && byName[id.Topic].All(d => d.Id != ofLog)) return;
+            if (ofLog == TopicUuid.None && needed.Contains(id)
+                && host.Find(id)?.Log is not { EndOffset: 0, IsIncomplete: false })
+            {
+                if (host.Find(id) is { } partition) SetAsideAsLost(partition);
+                return;
+            }
             logger.LogInformation(
                 "{Partition}: deleting the log: its topic was deleted while this broker was unreachable", id);
             Stop(id, new() { LeaderEpoch = -1, Delete = true });
@@ -179,6 +185,19 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         if (aside is null) return;
         logger.LogWarning("{Partition}: the log is of an earlier topic of this name, with the id {Id}. It is now in "
             + "{Folder}, which you can delete", partition.Id, partition.Log.TopicId, Path.Combine(home.Name, aside));
+    }
+
+    /// <summary>The log may hold a deleted topic's records, or its successor's. So it must not be served, but the
+    /// controller must learn that it is gone.</summary>
+    [Rule("CTRL-DELETE-5")]
+    private void SetAsideAsLost(HostedPartition partition)
+    {
+        var (id, home) = (partition.Id, folders.HomeOf(partition.Id)!);
+        Stop(id, new() { LeaderEpoch = -1, Delete = true });
+        _deletedInRound!.Remove(id);
+        var aside = Path.Combine(home.Name, home.SetAsideAsLost(id));
+        logger.LogWarning("{Partition}: the log has no topic id, and may be of a deleted topic of this name. It is now "
+            + "in {Folder}, which may be the only copy of its records", id, aside);
     }
 
     [Rule("LOG-DIR-4")]

@@ -120,6 +120,19 @@ public sealed partial class LogFolder
         return aside;
     }
 
+    /// <summary>Renames a log's folder as stray, and returns the new name. The ledger keeps its entry, so later starts
+    /// report the loss too.</summary>
+    internal string SetAsideAsLost(PartitionId partition)
+    {
+        _logs.Remove(partition, out var log);
+        _highWatermarks.Remove(partition);
+        _journal.Remove(partition);
+        _lost.Add(partition);
+        var aside = log!.CloseAndRename(LogFiles.NameAside(partition, LogFiles.StrayFolderSuffix));
+        _disk.FlushFolder("");
+        return aside;
+    }
+
     /// <summary>Deletes a folder that has been set aside. Any thread may call this method.</summary>
     internal void DeleteFiles(string folder)
     {

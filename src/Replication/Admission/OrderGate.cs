@@ -85,7 +85,7 @@ internal class OrderGate(ControllerFence fence)
     protected virtual bool IsComplete(ArrivedOrder firstMetadata) => !firstMetadata.IsFromKafka;
 
     /// <summary>Returns the replicas whose topic is missing from the complete metadata, or has another id there. Such a
-    /// topic was moved away and deleted while this broker was cut off, so nobody will tell it to stop.</summary>
+    /// topic was deleted while this broker was cut off, so nobody will tell it to stop.</summary>
     [Rule("CTRL-ID-3")]
     protected virtual ImmutableArray<PartitionId> Orphans(GateState s, UpdateMetadata all)
     {

@@ -36,8 +36,8 @@ public partial class Controller
         });
     }
 
-    /// <summary>A deletion stops a topic's moves for good. So it lets a move finish if that has a broker which the
-    /// deletion would wait for, because the move may be draining a dead one.</summary>
+    /// <summary>A deletion stops a topic's moves for good. So if the deletion would have to wait for one of a
+    /// move's brokers, the move finishes first: it may be draining that broker.</summary>
     [Rule("CTRL-MOVE-8")]
     private static bool CanAbandonMoves(ControllerState s, string name) =>
         PartitionsOf(s, name).Where(p => s.Topics[name].Assignment!.Moves.ContainsKey(p.Id.Partition))
@@ -104,7 +104,7 @@ public partial class Controller
         && !AwaitedOutboxes(s).Any(o => o.Concerns(name));
 
     /// <summary>A legacy broker could take its old logs for those of a new topic. A broker outside the roster is either
-    /// a mistyped id or a legacy broker, which only a derived id protects from that (LOG-ID-1).</summary>
+    /// a mistyped id or a legacy broker, which recognizes an old log only by a derived topic id (LOG-ID-1).</summary>
     [Rule("CTRL-DELETE-2")]
     private static bool CanDeleteLater(ControllerState s, string name, BrokerId broker) =>
         s.Roster is { } roster && !roster.Legacy.Contains(broker) && !s.Topics[name].IsDenied

@@ -50,7 +50,7 @@ public partial class Controller
         return new([.. old, .. AddOfflineReplicas(placed, old[0].Length, offline)]);
     }
 
-    /// <summary>Returns the live brokers. While not even the controller's own is live, any will do.</summary>
+    /// <summary>Returns the live brokers, or all candidates if none is live.</summary>
     private BrokerSet LiveOrAllCandidates(ControllerState s) =>
         BrokerSet.Of(s.Brokers.Keys.Where(b => IsLive(s, b))) is { IsEmpty: false } live ? live : Candidates(s);
 

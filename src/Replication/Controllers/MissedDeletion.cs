@@ -15,9 +15,9 @@ internal sealed record MissedDeletion(string Topic, TopicUuid Id)
 
     public MetadataKey KeyFor(BrokerId broker) => new(MetadataKind.MissedDeletion, $"{Topic}:{Id}", broker.Value);
 
-    /// <summary>Returns whether a log that is lost or has no id may be a successor's, whose partition relies on it.
-    /// That happens if the broker has served the successor while it ran an older release.</summary>
+    /// <summary>Returns whether a new topic of the same name counts on the broker's log. The broker may have served
+    /// that topic with an older release, or may just be among its first replicas.</summary>
     [Rule("CTRL-DELETE-5")]
-    public static bool Spares(BrokerId broker, PartitionState? successor) =>
+    public static bool IsCountedOn(BrokerId broker, PartitionState? successor) =>
         successor is not null && successor.Isr.Union(successor.Elr).Union(successor.LastKnown).Contains(broker);
 }

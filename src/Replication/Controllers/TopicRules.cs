@@ -39,7 +39,7 @@ public static class TopicRules
     /// <summary>Returns the reason why a topic can't be created, or null if the topic can be created.</summary>
     /// <remarks>One request can't create more partitions than one topic may have. The parameter
     /// <paramref name="before"/> counts the partitions that the request creates for earlier topics.
-    /// <paramref name="live"/> are all brokers that may get replicas, even if they are down.</remarks>
+    /// Despite its name, <paramref name="live"/> includes brokers that are down but may get replicas.</remarks>
     public static TopicResult? Refuse(NewTopic topic, IEnumerable<string> existing, IEnumerable<BrokerId> live,
         ControllerSettings settings, int before = 0)
     {
@@ -188,7 +188,7 @@ public static class TopicRules
     /// added.</summary>
     /// <remarks>One request can't create more partitions than one topic may have. The parameter
     /// <paramref name="before"/> counts the partitions that the request creates for earlier topics.
-    /// <paramref name="live"/> are all brokers that may get replicas, even if they are down.</remarks>
+    /// Despite its name, <paramref name="live"/> includes brokers that are down but may get replicas.</remarks>
     public static TopicResult? Refuse(NewPartitions asked, TopicView? topic, IEnumerable<BrokerId> live,
         ControllerSettings settings, int before = 0)
     {

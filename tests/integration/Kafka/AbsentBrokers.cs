@@ -37,6 +37,25 @@ public sealed class AbsentBrokers : ConfiguredCluster
         await AssertSecondTakesOver();
     }
 
+    [Fact, Trait("Rule", "CTRL-DELETE-5")]
+    public async Task A_broker_in_the_first_ELR_of_a_recreated_topic_does_not_adopt_a_log_without_a_topic_id()
+    {
+        await StartWithTopic();
+        await StopSecond();
+        File.WriteAllText(Path.Combine(OldFolders[0], "partition.metadata"), "");
+        await Delete();
+        await Create(_controller, "t", [1, 2], "min.insync.replicas=2");
+        await _controller.Send(Apis.Produce,
+            new() { Acks = 1, Topics = [new() { Name = "t", Partitions = [new() { Records = new(Batch("new")) }] }] });
+
+        await Start(2);
+
+        await Until(async () => (await Fetch(_controller, "t")).Batches is not []);
+        Assert.Equal(File.ReadAllBytes(SegmentOf(1)), File.ReadAllBytes(SegmentOf(2)));
+
+        string SegmentOf(int broker) => Path.Combine(Folder.At($"{broker}"), "t-0", $"{0:D20}.log");
+    }
+
     [Fact, Trait("Rule", "CTRL-DELETE-5"), Trait("Rule", "CTRL-CONFIG-4")]
     public async Task A_registered_broker_that_refuses_the_controller_deletes_its_log_and_rereads_the_settings()
     {
@@ -70,7 +89,7 @@ public sealed class AbsentBrokers : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-5")]
-    public async Task An_old_missed_deletion_spares_an_in_sync_log_that_has_lost_its_id()
+    public async Task After_a_missed_deletion_an_in_sync_log_without_a_topic_id_is_set_aside_and_leaves_the_ISR()
     {
         _controller = await Start(1);
         await Create(_controller, "t", [1]);
@@ -83,8 +102,9 @@ public sealed class AbsentBrokers : ConfiguredCluster
 
         _controller = await Start(1);
 
-        await Until(async () => (await Fetch(_controller, "t")).Error == ErrorCode.None);
-        Assert.Equal(1, (await Produce(_controller, "t", Batch("second"))).BaseOffset);
+        await Until(async () =>
+            await PartsOf(1).Cluster.ReadState(new("t", 0)) is { Isr.IsEmpty: true, Elr.IsEmpty: true });
+        Assert.Single(Directory.GetDirectories(Folder.At("1"), "t-0*-stray"));
         Assert.Empty(await session.Client.GetChildrenAsync("/admin/missed_deletions/1"));
     }
 

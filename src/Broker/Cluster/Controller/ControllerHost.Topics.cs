@@ -33,12 +33,13 @@ public sealed partial class ControllerHost
     /// <summary>A client that has just started a broker can be faster than the controller's watch.</summary>
     private async Task AwaitRegistrationsAsync(HashSet<int> named)
     {
-        if (ReadRegistered is null || !await LacksOneAsync().ConfigureAwait(false)) return;
+        if (ReadRegistered is null || !await IsAnyUnseenAsync().ConfigureAwait(false)) return;
         named.IntersectWith(await ReadRegistered().ConfigureAwait(false));
-        for (var poll = 0; poll < RegistrationPolls && await LacksOneAsync().ConfigureAwait(false); poll++)
+        for (var poll = 0; poll < RegistrationPolls && await IsAnyUnseenAsync().ConfigureAwait(false); poll++)
             await _clock.Delay(RegistrationPollMs, default).ConfigureAwait(false);
 
-        async Task<bool> LacksOneAsync() => named.Count > 0 && await ActiveStateAsync().ConfigureAwait(false) is { } s
+        async Task<bool> IsAnyUnseenAsync() => named.Count > 0
+            && await ActiveStateAsync().ConfigureAwait(false) is { } s
             && !named.All(id => s.Brokers.ContainsKey(new(id)));
     }
 
@@ -101,6 +102,8 @@ public sealed partial class ControllerHost
 
     public async Task<CreatePartitionsResponse> CreatePartitionsAsync(CreatePartitionsRequest request)
     {
+        var assignments = request.Topics.SelectMany(t => t.Assignments ?? []);
+        await AwaitRegistrationsAsync([.. assignments.SelectMany(a => a.BrokerIds)]).ConfigureAwait(false);
         // To the controller, an empty assignment is none.
         var isEmpty = request.Topics.ToLookup(t => t.Assignments is []);
         var answer = (AnswerTopics)await Call(

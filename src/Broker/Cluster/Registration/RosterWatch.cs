@@ -34,7 +34,7 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
         return _follower.FirstRead;
     }
 
-    /// <summary>Returns when the registered broker has tried to enter itself.</summary>
+    /// <summary>Returns when the registered broker has tried to add itself to the roster.</summary>
     public Task EnterAsync()
     {
         _follower.WakeUp();

@@ -22,7 +22,7 @@ public class RosterTests
     }
 
     [Theory, Trait("Rule", "CTRL-DELETE-2"), InlineData(true), InlineData(false)]
-    public void A_deletion_waits_for_a_broker_outside_the_roster_if_Kafka_has_created_the_topic(bool isOfKafka)
+    public void A_deletion_waits_for_an_unknown_broker_if_Kafka_has_created_the_topic(bool isOfKafka)
     {
         var cluster = WithTopic(1);
         ReadRoster(cluster, known: [1, 2, 3, 4]);
