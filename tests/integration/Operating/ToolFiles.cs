@@ -14,6 +14,8 @@ public sealed class ToolFiles : IDisposable
     [InlineData("billing", "\ufeff \"billing\" , \"orders\",\"0\",\"1200\"\r\n,,,\r\n")]
     [InlineData("a,\"b\"", "a,\"b\",orders,0,1200"), InlineData("a,\"b\"", "\"a,\"\"b\"\"\",orders,0,1200")]
     [InlineData("audit ", "audit ,orders,0,1200\naudit,orders,0,7"), InlineData("a\tb", @"a\tb,orders,0,1200")]
+    [InlineData("", ",orders,0,1200"), InlineData("app-1-11", "app-1-11,orders,0,1200\napp-11-1,orders,1,7")]
+    [InlineData("订单-prod", "订单-prod,orders,0,1200\n支付-prod,orders,1,7")]
     public void From_file_reads_rows_with_blanks_and_quotes(string group, string text) =>
         Assert.Equal([1200], OffsetsOf(group, text, _ => { }));
 
@@ -48,6 +50,10 @@ public sealed class ToolFiles : IDisposable
 
         Assert.Contains("line 2 repeats", Assert.Throws<UserError>(() => MoveFile.ReadPartitions("", path)).Message);
     }
+
+    [Fact]
+    public void A_JSON_file_may_repeat_a_key_that_serves_as_a_comment() => Assert.Single(MoveFile.ReadPartitions("",
+        FileWith("""{"//":"one","//":"two","partitions":[{"topic":"a","partition":0}]}""")));
 
     [Theory, Trait("Tier", "Full"), InlineData("topics --list --command-config")]
     [InlineData("configs --alter --entity-type topics --entity-name a --add-config-file")]

@@ -42,7 +42,7 @@ internal sealed partial class OffsetFile
             if ((groups is [_, ..] || row.Partition.Topic.All(char.IsAsciiDigit)) && !exists(row.Partition))
                 throw Wrong(row.Line, $"partition {row.Partition.Partition} of topic {row.Partition.Topic} doesn't "
                     + "exist: see topics --describe, and write numbers without separators");
-            if (groups is null && (warn is null || chosen.Any(group => AreAlike(group, row.Group!))))
+            if (groups is null && (warn is null || IsMistyped(row.Group!, chosen)))
                 throw Wrong(row.Line, $"group '{row.Group}' doesn't exist: correct it, or name it with --group");
             if (groups is null or []) others.Add(row);
             foreach (var own in (groups ?? []).Select(group => offsets[group]))
@@ -60,7 +60,7 @@ internal sealed partial class OffsetFile
         RowPattern().Match(text) is { Success: true, Groups: var fields }
         && int.TryParse(fields["partition"].Value, CultureInfo.InvariantCulture, out var partition)
         && long.TryParse(fields["offset"].Value, CultureInfo.InvariantCulture, out var offset)
-        && fields["group"] is var group && !(group.Success && string.IsNullOrWhiteSpace(group.Value))
+        && fields["group"] is var group
             ? new(line, group.Success ? group.Value : null, new(fields["topic"].Value, partition), offset)
             : throw Wrong(line, "must be topic,partition,offset or group,topic,partition,offset, with commas between "
                 + "the fields, only digits in the numbers, and no header");
@@ -71,11 +71,13 @@ internal sealed partial class OffsetFile
         ? [field, inner.Replace("\"\"", "\""), inner.Replace("\"\"", "\"").Trim()]
         : [field, field.Trim()];
 
-    private static bool AreAlike(string a, string b) => LettersOf(a) is [_, ..] letters && letters == LettersOf(b);
+    /// <summary>Returns whether a name is blank, in a wrong encoding, or looks like a chosen group's.</summary>
+    private static bool IsMistyped(string field, string[] chosen) => AppearanceOf(field) is ""
+        || field.Contains('\ufffd') || chosen.Select(AppearanceOf).Contains(AppearanceOf(field));
 
-    /// <summary>Drops what a wrong case, encoding or invisible character changes in a name.</summary>
-    private static string LettersOf(string name) =>
-        string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToUpperInvariant();
+    /// <summary>Drops case, quotes, blanks and invisible characters.</summary>
+    private static string AppearanceOf(string name) =>
+        Regex.Replace(name, @"[\s\p{C}\p{Pi}\p{Pf}""']", "").ToUpperInvariant();
 
     private string At(int line, string text) => Printable.Of($"{_path}:{line}: {text}");
 

@@ -84,7 +84,7 @@ internal sealed class MoveFile
         {
             var json = Encoding.UTF8.GetBytes(File.ReadAllText(_path));
             using var document = JsonDocument.Parse(json);
-            RefuseRepeatedKeys(json);
+            RefuseRepeatedKeys(json, [list, .. keys]);
             var root = document.RootElement;
             if (Member(root, list) is not { ValueKind: JsonValueKind.Array } entries || entries.GetArrayLength() == 0)
                 throw Wrong($"it lists no {list}, as this does: {example}");
@@ -105,14 +105,15 @@ internal sealed class MoveFile
     }
 
     /// <summary>Only the last value of a key counts, so two entries that share their braces would lose one.</summary>
-    private void RefuseRepeatedKeys(ReadOnlySpan<byte> json)
+    private void RefuseRepeatedKeys(ReadOnlySpan<byte> json, string[] keys)
     {
         Stack<HashSet<string>> objects = [];
         for (var reader = new Utf8JsonReader(json); reader.Read();)
         {
             if (reader.TokenType == JsonTokenType.StartObject) objects.Push([]);
             if (reader.TokenType == JsonTokenType.EndObject) objects.Pop();
-            if (reader.TokenType == JsonTokenType.PropertyName && !objects.Peek().Add(reader.GetString()!))
+            if (reader.TokenType == JsonTokenType.PropertyName && keys.Contains(reader.GetString())
+                && !objects.Peek().Add(reader.GetString()!))
                 throw Wrong($"line {json[..(int)reader.TokenStartIndex].Count((byte)'\n') + 1} repeats the key "
                     + $"\"{reader.GetString()}\": write one list, and give each entry its own braces");
         }
