@@ -210,7 +210,7 @@ internal sealed class ClusterRun
             using var client = _access.NewKafkaClient();
             await new Auditor(visit, client).CheckAsync(Partitions);
             if (((Visiting)(Plan.Mix?.Visitors ?? 0)).HasFlag(Visiting.CarelessProducer))
-                await new Pipeliner(visit, client).CheckAsync();
+                await Pipeliner.CheckAsync(visit, client);
         }
         if (Plan is { Mix.EndsInOverload: true, DiskSlownessMs: 0 })
             await new Overload(this, _access, _reached).RunAsync();

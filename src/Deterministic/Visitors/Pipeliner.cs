@@ -11,10 +11,9 @@ namespace Reference.Deterministic.Visitors;
 
 /// <summary>Sends wide and narrow requests on one connection without waiting for their responses, and checks that they
 /// take effect in order. Partition 0 gets no transaction, so that its end counts the batches.</summary>
-internal sealed class Pipeliner(Visit visit, ClusterClient cluster)
+internal sealed class Pipeliner(Visit visit, ClusterClient cluster, string name)
 {
-    private const string Name = $"{OddRequests.Prefix}-pipelined";
-    private const int Depth = 5, TimeoutMs = 30_000, CreationMs = 1000, Latest = -1;
+    private const int Depth = 5, TimeoutMs = 30_000, Attempts = 8, BackoffMs = 250, Latest = -1;
     private const sbyte TransactionKey = 1;
 
     // In these versions, a batch waits until its partition has joined the transaction, and a late one is fenced.
@@ -24,43 +23,56 @@ internal sealed class Pipeliner(Visit visit, ClusterClient cluster)
     private readonly int[] _sequences = new int[visit.Random.Next(8) == 0 ? 300 : 8];
     private readonly CorkedLink _link = new(visit.Access.Network);
 
-    public async Task CheckAsync()
+    /// <summary>A folder may still stall, or an operator's last change be under way. So an attempt may fail.</summary>
+    public static async Task CheckAsync(Visit visit, ClusterClient cluster)
     {
-        try
+        for (var attempt = 1; attempt <= Attempts; attempt++)
         {
-            var coordinator = await cluster.AskOnceAsync(
-                1, Apis.FindCoordinator, new() { Key = Name, KeyType = TransactionKey }, TimeoutMs);
-            AdminClient.ThrowIfError(coordinator.Error, Name);
-            await new AdminClient(cluster).CreateTopicsAsync(TopicOn(coordinator.NodeId));
-            await visit.Access.Clock.Delay(CreationMs, default);
-            using var broker =
-                await InTime(KafkaConnection.ConnectAsync(_link, coordinator.Host, coordinator.Port, Name, default));
-            await CommitAsync(broker);
-            await CountAsync(broker);
+            try
+            {
+                await new Pipeliner(visit, cluster, $"{OddRequests.Prefix}-pipelined-{attempt}").RunAsync();
+                return;
+            }
+            catch (Exception e) when (e is KafkaException or IOException)
+            {
+                if (attempt == Attempts) visit.Checker.NotHealed($"pipelined requests keep failing: {e.Message}");
+                else await visit.Access.Clock.Delay(BackoffMs << attempt, default);
+            }
         }
-        catch (Exception e) when (e is KafkaException or IOException)
-        {
-            // A folder stalls, or an operator's last change is under way. Other clients check the recovery.
-        }
+    }
+
+    private async Task RunAsync()
+    {
+        var coordinator = await cluster.AskOnceAsync(
+            1, Apis.FindCoordinator, new() { Key = name, KeyType = TransactionKey }, TimeoutMs);
+        AdminClient.ThrowIfError(coordinator.Error, name);
+        var admin = new AdminClient(cluster);
+        var created = (await admin.CreateTopicsAsync(TopicOn(coordinator.NodeId)))[0].Error;
+        if (created != ErrorCode.TopicAlreadyExists) AdminClient.ThrowIfError(created, name);
+        await admin.OffsetAsync(name, _sequences.Length - 1, Latest);       // This waits for the leader.
+        using var broker =
+            await InTime(KafkaConnection.ConnectAsync(_link, coordinator.Host, coordinator.Port, name, default));
+        await CommitAsync(broker);
+        await CountAsync(broker);
     }
 
     private CreatableTopic TopicOn(int broker) => new()
     {
-        Name = Name,
+        Name = name,
         Assignments = [.. _sequences.Select((_, i) => new ReplicaAssignment { Index = i, BrokerIds = [broker] })],
     };
 
     private async Task CommitAsync(KafkaConnection broker)
     {
         var producer = await InTime(
-            broker.Send(Apis.InitProducerId, new() { TransactionalId = Name, TransactionTimeoutMs = 10 * TimeoutMs }));
-        AdminClient.ThrowIfError(producer.Error, Name);
+            broker.Send(Apis.InitProducerId, new() { TransactionalId = name, TransactionTimeoutMs = 10 * TimeoutMs }));
+        AdminClient.ThrowIfError(producer.Error, name);
         var (id, epoch) = (producer.ProducerId, producer.ProducerEpoch);
 
         _link.Cork();
         var produced = Widths().ConvertAll(width => Produce(broker, width, producer));
         var ended = broker.Send(Apis.EndTxn,
-            new() { TransactionalId = Name, ProducerId = id, ProducerEpoch = epoch, Committed = true },
+            new() { TransactionalId = name, ProducerId = id, ProducerEpoch = epoch, Committed = true },
             RaisingEnd);
         await _link.UncorkAsync();
         var error = (await InTime(ended)).Error;
@@ -69,7 +81,7 @@ internal sealed class Pipeliner(Visit visit, ClusterClient cluster)
         if (error is ErrorCode.ConcurrentTransactions or ErrorCode.InvalidTxnState
             && results.TrueForAll(result => result.Error == ErrorCode.None))
             Report($"EndTxn got {error}, although all batches that were sent before it succeeded");
-        AdminClient.ThrowIfError(error, Name);
+        AdminClient.ThrowIfError(error, name);
         // A stalled folder or a new leader would give other errors.
         if (results.Count(result => result.Error is ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable
                 or ErrorCode.InvalidProducerEpoch) is > 0 and var refused)
@@ -79,15 +91,15 @@ internal sealed class Pipeliner(Visit visit, ClusterClient cluster)
     private async Task CountAsync(KafkaConnection broker)
     {
         ListOffsetsRequest end =
-            new() { Topics = [new() { Name = Name, Partitions = [new() { Timestamp = Latest }] }] };
+            new() { Topics = [new() { Name = name, Partitions = [new() { Timestamp = Latest }] }] };
         _link.Cork();
         var sent = Widths().ConvertAll(width => (Produce(broker, width), broker.Send(Apis.ListOffsets, end)));
         await _link.UncorkAsync();
         foreach (var (earlier, (produced, listed)) in sent.Index())
         {
-            AdminClient.ThrowIfError((await InTime(produced)).Topics[0].Partitions[^1].Error, Name);
+            AdminClient.ThrowIfError((await InTime(produced)).Topics[0].Partitions[^1].Error, name);
             var found = (await InTime(listed)).Topics[0].Partitions[0];
-            AdminClient.ThrowIfError(found.Error, Name);
+            AdminClient.ThrowIfError(found.Error, name);
             if (found.Offset != earlier + 1) Report($"ListOffsets behind {earlier + 1} batches counts {found.Offset}");
         }
     }
@@ -107,10 +119,10 @@ internal sealed class Pipeliner(Visit visit, ClusterClient cluster)
         });
         return broker.Send(Apis.Produce, new()
         {
-            TransactionalId = producer is null ? null : Name,
+            TransactionalId = producer is null ? null : name,
             Acks = -1,
             TimeoutMs = TimeoutMs,
-            Topics = [new() { Name = Name, Partitions = [.. batches] }],
+            Topics = [new() { Name = name, Partitions = [.. batches] }],
         }, AddingProduce);
     }
 
