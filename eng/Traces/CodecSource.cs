@@ -139,7 +139,8 @@ internal sealed class CodecSource(INamedTypeSymbol codec)
     private (string Write, string Read) OfRecord(INamedTypeSymbol type)
     {
         var properties = WithBases(type).SelectMany(t => t.GetMembers()).OfType<IPropertySymbol>()
-            .Where(p => p is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public })
+            .Where(p => p is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public }
+                || FormatOf(p) is not null)
             .ToList();
         var passed = type.InstanceConstructors
             .Where(c => c.DeclaredAccessibility == Accessibility.Public && !(type.IsValueType && c.Parameters.IsEmpty))

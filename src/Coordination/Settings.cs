@@ -51,9 +51,8 @@ public sealed record Settings(ServerId Me)
     /// does.</summary>
     public int ReadOnlyAfterMs { get; init; }
 
-    /// <summary>The largest transaction that this server proposes, in the encoding of our own ensemble. It has no
-    /// effect in other hosts.</summary>
-    public int MaxTransactionBytes { get; init; } = int.MaxValue;
+    /// <summary>The largest transaction that this server proposes, as <see cref="EncodedSize"/> measures it.</summary>
+    internal int MaxTransactionBytes { get; init; } = int.MaxValue;
 
     /// <summary>A pure function that returns the size of an encoded transaction, or null if the host has
     /// none.</summary>
