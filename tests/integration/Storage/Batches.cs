@@ -94,11 +94,7 @@ internal static class Batches
     private static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         var sum = uint.MaxValue;
-        foreach (var b in bytes)
-        {
-            sum ^= b;
-            for (var bit = 0; bit < 8; bit++) sum = (sum & 1) != 0 ? (sum >> 1) ^ 0x82F63B78 : sum >> 1;
-        }
+        foreach (var b in bytes) sum = System.Numerics.BitOperations.Crc32C(sum, b);
         return ~sum;
     }
 
