@@ -37,6 +37,14 @@ public sealed class ServerRoleTests : IAsyncLifetime
         await ConfiguredServer.UntilAsync(() => _servers.Values.All(server => !server.Server.Status.IsServing));
     }
 
+    [Needs(Tools.Kazoo, "kazoo"), InlineData(1), Trait("Tier", "Full")]
+    public async Task Kazoo_creates_TTL_znodes_through_an_observer(int observer)
+    {
+        await StartAsync([1, 2, 3]);
+
+        Assert.Equal("True ['long-0000000000']", (await Tools.KazooAsync("ttl", _servers[observer].Address, "/t"))[^1]);
+    }
+
     [Needs(Tools.ZkCli, "zkCli.sh"), InlineData(1), Trait("Rule", "COORD-CONFIG-1"), Trait("Tier", "Full")]
     public async Task ZkCli_reads_the_members_and_writes_through_an_observer(int observer)
     {

@@ -49,7 +49,7 @@ public sealed class WaitingFetches : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_fetch_does_not_wait_for_min_bytes_that_no_whole_batches_within_its_limit_reach()
+    public async Task A_fetch_does_not_wait_for_min_bytes_if_the_next_batch_would_exceed_max_bytes()
     {
         await LeadAsync(1);
         await AppendAsync(3);
