@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
@@ -19,6 +20,7 @@ public static class Crc32C
     /// <summary>Adds more bytes to a checksum, and returns the new checksum.</summary>
     /// <param name="before">The checksum of the bytes so far.</param>
     /// <param name="bytes">The bytes that follow.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]      // Inside a large caller, the loops can run at a third of the speed.
     public static uint Of(uint before, ReadOnlySpan<byte> bytes)
     {
         var sum = ~before;
