@@ -31,7 +31,7 @@ public static class WhatRunsTests
         "Replicas.Replica.KeepsReport",
 
         // Only simulate has the folders of a second ensemble.
-        "Reconfig.ZabChanged.set_Foreign", "Reconfig.Reconfigurer.RivalsAmong",
+        "Reconfig.ZabChanged.set_Foreign", "Reconfig.ZabChanged.set_HasUserData", "Reconfig.Reconfigurer.RivalsAmong",
 
         // No world uses these.
         "Coordination.ConnectRequested.set_Certified", "Controllers.MoveKeepingFactor..ctor",
