@@ -64,7 +64,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             .Union(folders.Lost.Partitions).Where(id => byName.Contains(id.Topic)).ToList()).ConfigureAwait(false);
         var withoutId = await host.Ask(() => stored.FindAll(id => IdOf(id) == TopicUuid.None)).ConfigureAwait(false);
         var successors = await withoutId.InChunksAsync(id => cluster.ReadState(id)).ConfigureAwait(false);
-        var needed = withoutId.Where((_, at) => MissedDeletion.IsCountedOn(cluster.Self, successors[at])).ToHashSet();
+        var successorOf = withoutId.Zip(successors).ToDictionary();
         await Task.Yield();     // The ZooKeeper client's thread must not wait for the disk.
         foreach (var id in stored) errands.Add(id, id, DeleteIfCovered, needsAllFolders: () => true);
         await errands.RunAsync(stored).ConfigureAwait(false);
@@ -74,8 +74,9 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         void DeleteIfCovered(PartitionId id)
         {
             var ofLog = IdOf(id);
-            if (ofLog != TopicUuid.None && byName[id.Topic].All(d => d.Id != ofLog)) return;
-            if (ofLog == TopicUuid.None && needed.Contains(id)
+            if (ofLog == TopicUuid.None ? !successorOf.ContainsKey(id) : byName[id.Topic].All(d => d.Id != ofLog))
+                return;
+            if (ofLog == TopicUuid.None && MissedDeletion.IsCountedOn(cluster.Self, successorOf[id])
                 && host.Find(id)?.Log is not { EndOffset: 0, IsIncomplete: false })
             {
                 if (host.Find(id) is { } partition) SetAsideAsLost(partition);
