@@ -70,7 +70,11 @@ public sealed class StandaloneFolderTests : EditedEnsemble
         await UntilAsync(() => Servers.Values.Any(server => server.Running.IsCompleted));
         await Servers[1].ServingAsync();
         foreach (var id in All[1..]) await UntilWarned(id, $"stop server {id}, move its data folder aside");
-        foreach (var id in All[1..]) Assert.True(await Record.ExceptionAsync(() => Stop(id)) is null or UserError);
+        // The first exit can cost the other member its quorum, and then that one only warns.
+        Exception?[] exits = [await Record.ExceptionAsync(() => Stop(2)), await Record.ExceptionAsync(() => Stop(3))];
+        Assert.Contains(exits, exit => exit is not null);
+        Assert.All(exits.OfType<Exception>(),
+            exit => Assert.Contains("move this folder aside", Assert.IsType<UserError>(exit).Message));
         foreach (var id in All[1..]) await Replace(id);
         await UntilAllServe(1);
     }
