@@ -20,7 +20,7 @@ public static class Crc32C
     /// <summary>Adds more bytes to a checksum, and returns the new checksum.</summary>
     /// <param name="before">The checksum of the bytes so far.</param>
     /// <param name="bytes">The bytes that follow.</param>
-    [MethodImpl(MethodImplOptions.NoInlining)]      // Inside a large caller, the loops can run at a third of the speed.
+    [MethodImpl(MethodImplOptions.NoInlining)]      // Inlined into a large caller, the loops can be slower.
     public static uint Of(uint before, ReadOnlySpan<byte> bytes)
     {
         var sum = ~before;
