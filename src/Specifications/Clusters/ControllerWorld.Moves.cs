@@ -194,8 +194,9 @@ public sealed partial class ControllerWorld
             && _targets.DistinctBy(t => t.Partition).All(t =>
                 MoveOf(t.Partition)?.Target.SequenceEqual(t.Replicas) == true));
         foreach (var p in KeptPartitions())
-        {
             Require("CTRL-ID-1", "each topic gets an id", HeardAssignment(p.Id.Topic)!.Id != TopicUuid.None);
+        foreach (var p in HeardPartitions())
+        {
             Require("CTRL-LIVE-9", "a move ends as soon as it can",
                 MoveOf(p.Id) is not { Target: not [] } move || !MayEnd(p, move.Origin, move.Target),
                     () => $"{p.Id} stays at {p.State}");
