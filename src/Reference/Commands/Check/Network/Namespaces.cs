@@ -58,7 +58,8 @@ internal sealed class Namespaces : IDisposable
         Filter(fault.Rules);
         if (_delayed is { } old) Ip($"rule del iif to{old} lookup {DelayTable}");
         (_delayed, _delay.Ms) = (fault.Delayed?.Server, fault.Delayed?.Ms ?? 0);
-        if (_delayed is { } server) Ip($"rule add iif to{server} lookup {DelayTable}");
+        var receiver = fault.Delayed?.To is { } to ? HostOf(to) : "all";
+        if (_delayed is { } server) Ip($"rule add iif to{server} to {receiver} lookup {DelayTable}");
     }
 
     public void Dispose()

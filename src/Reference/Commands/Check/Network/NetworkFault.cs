@@ -6,8 +6,8 @@ internal sealed record NetworkFault(params string[] Rules)
 {
     public static readonly NetworkFault None = new();
 
-    /// <summary>The server whose packets to other servers are late, and by how much.</summary>
-    public (int Server, int Ms)? Delayed { get; private init; }
+    /// <summary>The server whose packets are late, by how much, and to which server if not to all.</summary>
+    public (int Server, int Ms, int? To)? Delayed { get; private init; }
 
     /// <summary>No packet reaches or leaves a server, not even those of clients.</summary>
     public static NetworkFault Isolation(int server) =>
@@ -35,7 +35,7 @@ internal sealed record NetworkFault(params string[] Rules)
         new($"ip saddr {SetOf(from)} ip daddr {SetOf(to)} tcp dport {{ {string.Join(", ", ports)} }} "
             + (refuses ? "reject with tcp reset" : "drop"));
 
-    public static NetworkFault Delay(int server, int ms) => new() { Delayed = (server, ms) };
+    public static NetworkFault Delay(int server, int ms, int? to = null) => new() { Delayed = (server, ms, to) };
 
     private static string SetOf(int[] servers) => $"{{ {string.Join(", ", servers.Select(Namespaces.HostOf))} }}";
 }
