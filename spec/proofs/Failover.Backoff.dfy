@@ -9,6 +9,7 @@ module FailoverBackoff {
   import opened FailoverSteps
   import opened FailoverInvariant
   import opened FailoverTime
+  import opened FailoverSilence
   import opened FailoverQuiet
   import opened FailoverElection
   import opened FailoverJoining
@@ -65,7 +66,7 @@ module FailoverBackoff {
 
   lemma GetsQuiet(r: Run, a: nat, b: nat, z: nat) returns (stable: nat)
     requires IsRun(r) && Now(r, a) >= r.closing && IsLeaderless(r, a, b) && IsQuiet(r, b, z)
-    requires Now(r, b) >= Now(r, a) + 6 * r.times.message + r.times.reopen
+    requires Now(r, b) >= Now(r, a) + 7 * r.times.message + r.times.reopen
     ensures IsStable(r, stable, z) && Now(r, stable) == Now(r, a) + 3 * r.times.message + r.times.reopen
   {
     Settings(r); Later(r, b, z);
@@ -84,9 +85,9 @@ module FailoverBackoff {
 
   // The quorum of a patient winner has deposed all leaders early in its wait.
   lemma Deposes(r: Run, b: nat, l: nat) returns (a: nat, u: nat, quorum: set<nat>)
-    requires IsRun(r) && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle
+    requires IsRun(r) && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle && NobodyGains(r, b)
     ensures a <= u <= b && IsLeaderless(r, a, u + 1) && Now(r, a) > Now(r, b) - r.times.settle
-    ensures Now(r, u) >= Now(r, a) + 6 * r.times.message + r.times.reopen
+    ensures Now(r, u) >= Now(r, a) + 7 * r.times.message + r.times.reopen
     ensures IsMajority(r, quorum) && forall p | p in quorum :: IsFor(r, u, p, l)
   {
     Settings(r); HasWaited(r, b, b, l, l);
@@ -105,9 +106,9 @@ module FailoverBackoff {
 
   // So the votes have settled on it, and nobody else wins in the last moment.
   lemma WinsAlone(r: Run, b: nat, l: nat) returns (a: nat)
-    requires IsRun(r) && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle
+    requires IsRun(r) && WinsPatiently(r, b, l) && Now(r, b) >= r.closing + r.times.settle && NobodyGains(r, b)
     ensures IsLeaderless(r, a, b) && NobodyLeads(r, b)
-    ensures r.closing <= Now(r, a) <= Now(r, b) - 6 * r.times.message - r.times.reopen
+    ensures r.closing <= Now(r, a) <= Now(r, b) - 7 * r.times.message - r.times.reopen
   {
     var u, quorum;
     a, u, quorum := Deposes(r, b, l);
@@ -176,7 +177,7 @@ module FailoverBackoff {
   ghost predicate Promises(r: Run, k: nat, p: nat, l: nat, own: Vote) {
     var s, leader, up, down := ServerAt(r, k, p), ServerAt(r, k, l), ChannelAt(r, k, p, l), ChannelAt(r, k, l, p);
     && (KnownStage(r, k, p, l) > 0 ==> leader.epoch > own.epoch)
-    && (forall m | m in up.mail && m.it.AckEpoch? :: IsLevel(m.it.history, own) && (p in r.voters ==> m.it.promised))
+    && (forall m | m in up.mail && m.it.AckEpoch? :: IsLevel(m.it.history, own) && (Votes(r, p) ==> m.it.promised))
     && (StageUnder(s, l) == 1 ==>
           && s.epoch >= own.epoch && (KnownStage(r, k, p, l) > 0 ==> leader.epoch > s.epoch)
           && (forall m | m in up.mail && m.it.CEpoch? :: m.it.accepted == s.epoch)
@@ -215,11 +216,11 @@ module FailoverBackoff {
     }
   }
 
-  // Needs CountsPromises and NotesTheMostRecent.
+  // Needs CountsPromises and NotesHistories.
   lemma {:induction false} Tally(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat, p: nat)
-    requires IsTerm(r, a, z, b, l) && b <= k <= z && IsPair(r, p, l) && p in r.voters
+    requires IsTerm(r, a, z, b, l) && b <= k <= z && IsPair(r, p, l) && Votes(r, p)
     requires ServerAt(r, k, l).stage <= 1 && KnownStage(r, k, p, l) >= 3
-    ensures !IsAhead(OwnAt(r, b, p), ServerAt(r, k, l).recent)
+    ensures IsAhead(OwnAt(r, b, p), OwnAt(r, b, l)) ==> IsLevel(PeerOf(ServerAt(r, k, l), p).history, OwnAt(r, b, p))
     ensures PeerOf(ServerAt(r, k, l), p).refused ==> IsAhead(OwnAt(r, b, p), OwnAt(r, b, l))
   {
     InOffice(r, a, z, b, l, k); OfEntry(ServerAt(r, k, l), p);
@@ -244,12 +245,12 @@ module FailoverBackoff {
     var s := ServerAt(r, k, l);
     Settings(r); InOffice(r, a, z, b, l, k);
     if ServerAt(r, k - 1, l).copies { RoleStays(r, a, z, k - 1, k, l); CopyHelps(r, a, z, b, l, k - 1); return; }
-    assert s.stage == 1 && IsQuorum(s, AtStage(3)) && !IsQuorum(s, Willing) by {
+    assert s.stage == 1 && IsAhead(s.recent, s.vote) && IsQuorum(s, Covered) && !IsQuorum(s, Willing) by {
       StableStep(r, a, z, k - 1, l); OfCatchUp(StepAt(r, k - 1), l); OfRole(s);
     }
-    var answered := QuorumOf(s, AtStage(3));
+    var answered := QuorumOf(s, Covered);
     forall p | p in answered ensures p in NotAhead(r, b, l, s.recent) {
-      if p != l { IsKnown(r, k, l, p); Tally(r, a, z, b, l, k, p); }
+      if p != l { IsKnown(r, k, l, p); BackerHasVote(r, a, z, k, p, l); Tally(r, a, z, b, l, k, p); }
     }
     Fewer(answered, NotAhead(r, b, l, s.recent));
     forall p | p in NotAhead(r, b, l, s.vote) && p != l ensures IsIn(s, Willing, p) {
@@ -276,14 +277,15 @@ module FailoverBackoff {
     HostStep(r, z, i); Later(r, b, z);
   }
 
+  // Needs KeepsItsRank.
   lemma {:induction false} StillBacksOff(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat)
     requires IsTerm(r, a, z, b, l) && b <= k <= z
-    ensures ServerAt(r, k, l).backsOff || ServerAt(r, k, l).stage > 1
+    ensures var s := ServerAt(r, k, l); s.stage <= 1 ==> s.backsOff && s.own.failures == OwnAt(r, b, l).failures
   {
     if k == b { StableStep(r, a, z, b, l); return; }
     StillBacksOff(r, a, z, b, l, k - 1); InOffice(r, a, z, b, l, k - 1); RoleStays(r, a, z, k - 1, k, l);
     StableStep(r, a, z, k - 1, l);
-    if Acts(r, k - 1, l) { OfWait(StepAt(r, k - 1)); }
+    if Acts(r, k - 1, l) { OfWait(StepAt(r, k - 1)); OfTerm(StepAt(r, k - 1)); }
   }
 
   lemma HasNoOtherReason(r: Run, a: nat, z: nat, b: nat, l: nat, input: Input)
@@ -301,8 +303,11 @@ module FailoverBackoff {
       AllJoinFirst(r, a, z, b, l, z, input.peer);
     } else if input.message.AckEpoch? {
       AllPromise(r, a, z, b, l, z, input.peer); StillBacksOff(r, a, z, b, l, z);
-      forall p: nat | p in r.voters && PeerOf(s, p).stage > 0 && s.stage <= 1 ensures !Dissents(s, p) {
-        IsKnown(r, z, l, p); HasSupport(r, a, z, b, l, z, p);
+      if PeerOf(s, input.peer).counts { BackerHasVote(r, a, z, z, input.peer, l); }
+      forall p: nat | p in r.voters && PeerOf(s, p).stage > 0 && PeerOf(s, p).counts && s.stage <= 1
+        ensures !Dissents(s, p)
+      {
+        IsKnown(r, z, l, p); BackerHasVote(r, a, z, z, p, l); HasSupport(r, a, z, b, l, z, p);
         if PeerOf(s, p).refused { Tally(r, a, z, b, l, z, p); }
       }
     }
@@ -314,11 +319,12 @@ module FailoverBackoff {
     requires IsTerm(r, a, z, b, l) && IsUpset(r, z) && Now(r, z) < Now(r, b) + Attempt(r.times)
     ensures IsLevel(OwnAt(r, z + 1, l), copied) && IsAhead(copied, OwnAt(r, b, l)) && ServerAt(r, z, l).stage == 1
     ensures Suffices(r, b, l, copied) && !Suffices(r, b, l, OwnAt(r, b, l))
+    ensures Fails(r, z, l) && OwnAt(r, z + 1, l).failures == OwnAt(r, b, l).failures
   {
     var e, i := StepAt(r, z), StepAt(r, z).after.self;
     StableStep(r, a, z, z, i); Looks(r, a, z, b, l, b, i); HasTime(r, b, z, i); OnlyBestLeads(r, a, z, b, l, z);
     InOffice(r, a, z, b, l, z); OfTerm(e); HasNoOtherReason(r, a, z, b, l, e.input);
-    OfRole(e.before); OfCatchUp(e, e.input.peer); CopyHelps(r, a, z, b, l, z);
+    OfRole(e.before); OfCatchUp(e, e.input.peer); CopyHelps(r, a, z, b, l, z); StillBacksOff(r, a, z, b, l, z);
     copied := e.before.recent;
   }
 
@@ -329,41 +335,112 @@ module FailoverBackoff {
       !Synchronizes(ServerAt(r, k, i))
   }
 
-  lemma {:induction false} HistoryIsOld(r: Run, a: nat, b: nat, i: nat, j: nat, m: Due<Message>)
-    requires IsRun(r) && a <= b && Now(r, a) >= 0 && NobodySynchronizes(r, a, b) && IsPair(r, i, j)
-    requires m in ChannelAt(r, b, i, j).mail && IsHistory(m.it)
-    ensures m.due <= Now(r, a) + r.times.message
+  // Nobody leads in state a, and nobody has sent a history since.
+  ghost predicate IsWithoutHistory(r: Run, a: nat, z: nat) {
+    IsStable(r, a, a) && NobodyLeads(r, a) && a <= z && NobodySynchronizes(r, a, z)
+  }
+
+  lemma {:induction false} NoHistoryArrives(r: Run, a: nat, b: nat, i: nat, j: nat, m: Due<Message>)
+    requires IsWithoutHistory(r, a, b) && IsPair(r, i, j) && m in ChannelAt(r, b, i, j).mail && IsHistory(m.it)
+    ensures false
   {
-    if a == b { LinkHolds(r, a, i, j); }
-    else if m in ChannelAt(r, b - 1, i, j).mail { HistoryIsOld(r, a, b - 1, i, j, m); }
+    if a == b { Wired(r, a, a, a, i, j); HistoryIsOfLeader(r, a, i, j, m); Shaped(r, a, i); }
+    else if m in ChannelAt(r, b - 1, i, j).mail { NoHistoryArrives(r, a, b - 1, i, j, m); }
     else { HostStep(r, b - 1, i); LinkStep(r, b - 1, i, j); OfEpochs(StepAt(r, b - 1), j); }
   }
 
-  lemma {:induction false} HistoryStays(r: Run, a: nat, b: nat, z: nat, i: nat)
-    requires IsRun(r) && a <= b <= z && 0 <= r.closing <= Now(r, a) <= Now(r, b) - r.times.message
-    requires NobodySynchronizes(r, a, z) && forall k: nat | b <= k <= z :: !ServerAt(r, k, i).role.Leads?
-    ensures OwnAt(r, z, i) == OwnAt(r, b, i)
+  // A server has the same history as before, and no fewer failures.
+  predicate HasNotRisen(before: Vote, after: Vote) { IsLevel(after, before) && after.failures >= before.failures }
+
+  lemma StepKeepsHistory(r: Run, a: nat, k: nat, i: nat)
+    requires IsWithoutHistory(r, a, k) && i in r.healthy && ServerAt(r, k, i).stage <= 3
+    ensures ServerAt(r, k + 1, i).stage <= 3
+    ensures || ServerAt(r, k, i).role.Leads? || OwnAt(r, k + 1, i) == OwnAt(r, k, i)
+            || (Acts(r, k, i) && StepAt(r, k).input.Disconnected? && HasNotRisen(OwnAt(r, k, i), OwnAt(r, k + 1, i)))
   {
-    if b == z { return; }
-    var k: nat, e := z - 1, StepAt(r, z - 1);
-    HistoryStays(r, a, b, k, i); HostStep(r, k, i); Later(r, b, k);
-    if OwnAt(r, z, i) != OwnAt(r, k, i) {
-      OfTerm(e); IsKnown(r, k, i, e.input.peer);
-      HistoryIsOld(r, a, k, e.input.peer, i, Due(e.input.message, r.events(k).due));
+    var e := StepAt(r, k);
+    HostStep(r, k, i); Later(r, a, k);
+    if !Acts(r, k, i) { return; }
+    if e.input.Received? && IsHistory(e.input.message) {
+      IsKnown(r, k, i, e.input.peer); NoHistoryArrives(r, a, k, e.input.peer, i, Due(e.input.message, r.events(k).due));
+    }
+    assert e.after.stage <= 3 by {
+      if e.after.role.Follows? { EndsDone(e); OfRole(e.after); OfJoining(e, e.after.vote.candidate); }
+    }
+    OfTerm(e);
+  }
+
+  // If the link from i to j is open, i has not led since it was opened.
+  ghost predicate IsFresh(r: Run, k: nat, i: nat, j: nat) {
+    var c := ChannelAt(r, k, i, j);
+    c.Open? ==> !c.heard.standing.Leading? && forall n | 0 <= n < |c.notes| :: !c.notes[n].it.standing.Leading?
+  }
+
+  lemma StaysFresh(r: Run, k: nat, i: nat, j: nat)
+    requires IsRun(r) && IsPair(r, i, j) && Now(r, k) >= r.closing >= 0 && IsFresh(r, k, i, j)
+    requires NobodyLeads(r, k) && NobodyLeads(r, k + 1)
+    ensures IsFresh(r, k + 1, i, j)
+    ensures IsOpen(r, k, i, j) && Acts(r, k, j) ==> !OutputTo(StepAt(r, k), i).closes
+  {
+    Settings(r); HostStep(r, k, i); HostStep(r, k, j); LinkStep(r, k, i, j);
+    if Acts(r, k, i) { OfBallots(StepAt(r, k), j); }
+    if IsOpen(r, k, i, j) && Acts(r, k, j) {
+      assert !IsFollower(ServerAt(r, k, j), i) by { LinkHolds(r, k, i, j); Shaped(r, k, i); }
+      if ServerAt(r, k, j).role.Elects? { KeepsCandidate(r, k, j, i); } else { OfLink(StepAt(r, k), i); }
     }
   }
 
-  // Between two patient wins, only the first winner's history changes.
-  lemma OthersStay(r: Run, a: nat, z: nat, b: nat, l: nat, next: nat, i: nat)
-    requires IsTerm(r, a, z, b, l) && ServerAt(r, z, l).stage == 1 && IsQuiet(r, z + 1, next) && NobodyLeads(r, next)
-    requires i in r.healthy
-    ensures OwnAt(r, next, i) == OwnAt(r, if i == l then z + 1 else b, i)
+  // The leader l of a term steps down in discovery, in step z, and nobody leads from then until state k.
+  ghost predicate IsInterval(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat) {
+    IsTerm(r, a, z, b, l) && ServerAt(r, z, l).stage == 1 && Fails(r, z, l) && z < k && IsLeaderless(r, z + 1, k + 1)
+  }
+
+  // That leader closes all its links itself, and the new ones stay open.
+  lemma {:induction false} LosesNoLink(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat, p: nat)
+    requires IsInterval(r, a, z, b, l, k) && IsPair(r, l, p)
+    ensures IsFresh(r, k, l, p) && (HasLink(ServerAt(r, k, l), p) ==> IsOpen(r, k, l, p))
   {
-    OnlyBestLeads(r, a, z, b, l, z); Later(r, b, z + 1);
+    var m: nat := k - 1;
+    Settings(r); Later(r, a, m); HostStep(r, m, l); LinkStep(r, m, l, p);
+    assert IsOpen(r, m, l, p) == IsOpen(r, m, p, l) by { LinkHolds(r, m, l, p); }
+    if Acts(r, m, l) { OfLink(StepAt(r, m), p); }
+    if m > z { LosesNoLink(r, a, z, b, l, m, p); StaysFresh(r, m, l, p); return; }
+    if KnownStage(r, z, p, l) == 0 { AllJoinFirst(r, a, z, b, l, z, p); }
+    InOffice(r, a, z, b, l, z);
+  }
+
+  lemma {:induction false} KeepsRank(r: Run, a: nat, z: nat, b: nat, l: nat, k: nat)
+    requires IsInterval(r, a, z, b, l, k) && IsWithoutHistory(r, b, k)
+    ensures OwnAt(r, k, l) == OwnAt(r, z + 1, l) && ServerAt(r, k, l).stage <= 3
+  {
+    var m: nat, e := k - 1, StepAt(r, k - 1);
+    HostStep(r, m, l); Later(r, a, m);
+    assert NobodyLeads(r, k) && (m > z ==> NobodyLeads(r, m));
+    if m > z { KeepsRank(r, a, z, b, l, m); }
+    if m > z && Acts(r, m, l) && e.input.Disconnected? {
+      IsKnown(r, m, l, e.input.peer); LosesNoLink(r, a, z, b, l, m, e.input.peer); LinkHolds(r, m, l, e.input.peer);
+      assert false;
+    }
+    StepKeepsHistory(r, b, m, l);
+  }
+
+  // Between two patient wins, only the first winner's history changes, and only the others can fail.
+  lemma OthersStay(r: Run, a: nat, z: nat, b: nat, l: nat, next: nat, i: nat)
+    requires IsTerm(r, a, z, b, l) && ServerAt(r, z, l).stage == 1 && Fails(r, z, l)
+    requires IsQuiet(r, z + 1, next) && NobodyLeads(r, next) && i in r.healthy
+    ensures if i == l then OwnAt(r, next, l) == OwnAt(r, z + 1, l) else HasNotRisen(OwnAt(r, b, i), OwnAt(r, next, i))
+    ensures OwnAt(r, next, i).candidate == OwnAt(r, b, i).candidate
+    ensures !IsBlank(OwnAt(r, next, i)) && !IsBlank(OwnAt(r, b, i))
+  {
+    OnlyBestLeads(r, a, z, b, l, z); Later(r, b, z + 1); Shaped(r, b, i); Shaped(r, next, i);
     forall k: nat, p: nat {:trigger ServerAt(r, k, p)} | a <= k <= next && p in r.healthy
       ensures ServerAt(r, k, p).role.Leads? ==> p == l && k <= z && ServerAt(r, k, p).stage <= 1
     { if k <= z { RoleStays(r, a, z, k, z, p); } else { LeadersStay(r, z + 1, next, k, next, p); } }
-    HistoryStays(r, a, if i == l then z + 1 else b, next, i);
+    if i == l { KeepsRank(r, a, z, b, l, next); return; }
+    Looks(r, a, z, b, l, b, i);
+    for k: nat := b to next invariant HasNotRisen(OwnAt(r, b, i), OwnAt(r, k, i)) && ServerAt(r, k, i).stage <= 3 {
+      StepKeepsHistory(r, b, k, i);
+    }
   }
 
   // The first upset after a patient win in step b comes early, in step z.

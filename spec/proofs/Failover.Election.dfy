@@ -14,6 +14,7 @@ module FailoverElection {
 
   ghost predicate IsBacked(r: Run, a: nat, b: nat, l: nat, quorum: set<nat>) {
     && IsRun(r) && a <= b && Now(r, a) >= r.closing >= 0 && IsMajority(r, quorum)
+    && (quorum !! r.voteless || NobodyGains(r, b))
     && (forall k: nat, p: nat | a <= k <= b && p in quorum :: IsFor(r, k, p, l))
     && (forall k: nat | a <= k < b :: !Fails(r, k, l))
   }
@@ -24,7 +25,7 @@ module FailoverElection {
   {
     var e := StepAt(r, k);
     assert IsFor(r, k, p, l) && IsFor(r, k + 1, p, l) && !Fails(r, k, l);
-    Settings(r); Later(r, a, k); HostStep(r, k, p); Shaped(r, k, p); EndsDone(e);
+    Settings(r); Later(r, a, k); HostStep(r, k, p); Shaped(r, k, p); VoteIsFixed(r, k, p); EndsDone(e);
     OfRole(e.before); OfRole(e.after); OfLink(e, j);
   }
 
@@ -92,7 +93,7 @@ module FailoverElection {
 
   // Nobody leads until state u, and l is the best hub.
   ghost predicate IsElection(r: Run, a: nat, z: nat, u: nat, l: nat) {
-    && IsStable(r, a, z) && a <= u <= z && Now(r, u) >= Now(r, a) + 3 * r.times.message > Now(r, a)
+    && IsStable(r, a, z) && a <= u <= z && Now(r, u) >= Now(r, a) + 4 * r.times.message > Now(r, a)
     && NobodyLeads(r, u) && IsBest(r, u, l)
   }
 
@@ -115,8 +116,8 @@ module FailoverElection {
   // Each vote is blank or for a hub.
   // Needs VotesForACandidate.
   lemma NoBetter(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, i: nat)
-    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + r.times.message
-    requires i in r.healthy && i in r.voters && Chooses(r, b, i)
+    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + 2 * r.times.message
+    requires i in r.healthy && Votes(r, i) && Chooses(r, b, i)
     ensures !IsBetter(ServerAt(r, b, i).vote, OwnAt(r, u, l))
   {
     var k, vote := b, ServerAt(r, b, i).vote;
@@ -129,12 +130,13 @@ module FailoverElection {
       IsKnown(r, b, i, c);
       k, x := Knows(r, a, z, b, i, c, 0);
     }
-    Choice(r, a, z, u, l, k, c); Stable(r, a, z, k, c); ReachesAQuorum(r, k, c, Linked);
+    Choice(r, a, z, u, l, k, c); Stable(r, a, z, k, c); ReachesAQuorum(r, a, z, k, c, Hopeful);
   }
 
   // Needs StandsWithAQuorum.
   lemma BestStands(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat)
-    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + r.times.message && Chooses(r, b, l)
+    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + 2 * r.times.message
+    requires Chooses(r, b, l)
     ensures ServerAt(r, b, l).vote == OwnAt(r, u, l)
   {
     var s := ServerAt(r, b, l);
@@ -145,7 +147,7 @@ module FailoverElection {
 
   // Needs VotesForTheBest.
   lemma VotesForBest(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, i: nat)
-    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + 2 * r.times.message
+    requires IsElection(r, a, z, u, l) && a < b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
     requires i in Reached(r, l) && Chooses(r, b, i) && !ServerAt(r, b, l).role.Follows?
     ensures ServerAt(r, b, i).vote == OwnAt(r, u, l)
   {
@@ -160,7 +162,7 @@ module FailoverElection {
   }
 
   lemma BacksBest(r: Run, a: nat, z: nat, u: nat, l: nat, k: nat, b: nat, i: nat)
-    requires IsElection(r, a, z, u, l) && a < k <= z && Now(r, k) >= Now(r, a) + 2 * r.times.message
+    requires IsElection(r, a, z, u, l) && a < k <= z && Now(r, k) >= Now(r, a) + 3 * r.times.message
     requires i in Reached(r, l) && k - 1 <= b <= z && HasNoRival(r, b, l)
     ensures IsFor(r, k, i, l)
   {
@@ -179,7 +181,7 @@ module FailoverElection {
   {
     if b == u { return; }
     OnlyBestLeads(r, a, z, u, l, b - 1); Later(r, u, b);
-    var first := When(r, Now(r, a) + 2 * r.times.message);
+    var first := When(r, Now(r, a) + 3 * r.times.message);
     forall k: nat, p: nat | first <= k <= b && p in Reached(r, l) ensures IsFor(r, k, p, l) {
       BacksBest(r, a, z, u, l, k, b - 1, p);
     }
@@ -191,8 +193,8 @@ module FailoverElection {
 
   // The best hub hears nothing but votes for itself, also once it leads.
   lemma {:induction false} HearsSupport(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, p: nat, at: nat)
-    requires IsElection(r, a, z, u, l) && a <= b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
-    requires IsPair(r, p, l) && p in r.voters && IsOpen(r, b, p, l) && at <= |ChannelAt(r, b, p, l).notes|
+    requires IsElection(r, a, z, u, l) && a <= b <= z && Now(r, b) >= Now(r, a) + 4 * r.times.message
+    requires IsPair(r, p, l) && Votes(r, p) && IsOpen(r, b, p, l) && at <= |ChannelAt(r, b, p, l).notes|
     ensures Item(ChannelAt(r, b, p, l), at) == Ballot(Looking, OwnAt(r, u, l))
   {
     if b <= u {
@@ -210,7 +212,7 @@ module FailoverElection {
   }
 
   lemma TellsSupport(r: Run, a: nat, z: nat, u: nat, l: nat, k: nat, p: nat, n: nat)
-    requires IsElection(r, a, z, u, l) && u <= k < z && IsPair(r, p, l) && p in r.voters
+    requires IsElection(r, a, z, u, l) && u <= k < z && IsPair(r, p, l) && Votes(r, p)
     requires Acts(r, k, p) && n < |OutputTo(StepAt(r, k), l).told|
     ensures OutputTo(StepAt(r, k), l).told[n] == Ballot(Looking, OwnAt(r, u, l))
   {
@@ -222,8 +224,8 @@ module FailoverElection {
   }
 
   lemma HasSupport(r: Run, a: nat, z: nat, u: nat, l: nat, b: nat, p: nat)
-    requires IsElection(r, a, z, u, l) && a <= b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
-    requires IsPair(r, p, l) && p in r.voters
+    requires IsElection(r, a, z, u, l) && a <= b <= z && Now(r, b) >= Now(r, a) + 4 * r.times.message
+    requires IsPair(r, p, l) && Votes(r, p)
     ensures PeerOf(ServerAt(r, b, l), p).ballot == Ballot(Looking, OwnAt(r, u, l))
   {
     var k, x := Knows(r, a, z, b, l, p, 0);
@@ -232,7 +234,7 @@ module FailoverElection {
 
   // Needs AwaitsLateVotes.
   lemma IsWinning(r: Run, a: nat, z: nat, l: nat, b: nat)
-    requires IsElection(r, a, z, z, l) && a < b <= z && Now(r, b) >= Now(r, a) + 3 * r.times.message
+    requires IsElection(r, a, z, z, l) && a < b <= z && Now(r, b) >= Now(r, a) + 4 * r.times.message
     ensures IsWaiting(ServerAt(r, b, l)) && ServerAt(r, b, l).vote == OwnAt(r, z, l)
   {
     var s := ServerAt(r, b, l);
@@ -244,16 +246,18 @@ module FailoverElection {
 
   // Needs KeepsItsWait and EndsTheWait.
   lemma ElectionEnds(r: Run, a: nat, z: nat)
-    requires IsStable(r, a, z) && Now(r, z) >= Now(r, a) + r.times.settle + 4 * r.times.message
+    requires IsStable(r, a, z) && Now(r, z) >= Now(r, a) + r.times.settle + 5 * r.times.message
     ensures !NobodyLeads(r, z)
   {
     if !NobodyLeads(r, z) { return; }
     Settings(r);
     var l := Best(r, z);
-    var b := When(r, Now(r, a) + 3 * r.times.message);
+    var b := When(r, Now(r, a) + 4 * r.times.message);
     assert Settles in HostAt(r, b, l).alarms by { IsWinning(r, a, z, l, b); Sound(r, b, l); }
     var k := AlarmRings(r, b, z, l, Settles);
     IsWinning(r, a, z, l, k); IsWinning(r, a, z, l, k + 1); StableStep(r, a, z, k, l); Stable(r, a, z, k, l);
-    OfWait(StepAt(r, k)); HearsSupport(r, a, z, z, l, k, StepAt(r, k).input.peer, 1);
+    OfWait(StepAt(r, k));
+    var p := StepAt(r, k).input.peer;
+    BackerHasVote(r, a, z, k, p, l); HearsSupport(r, a, z, z, l, k, p, 1);
   }
 }

@@ -8,7 +8,7 @@ module FailoverInvariant {
   import opened FailoverSteps
 
   ghost predicate HasDeadlines(r: Run, now: int, h: Host) {
-    && (forall alarm | alarm in h.alarms :: h.alarms[alarm] <= now + LengthOf(r, alarm))
+    && (forall alarm | alarm in h.alarms :: h.alarms[alarm] <= now + LengthOf(r.times, alarm))
     && (forall w | 0 <= w < |h.disk| :: h.disk[w].due <= Soon(now, r.times.write))
     && (forall p: nat :: h.lacks(p) <= Soon(now, r.times.reopen))
   }
@@ -46,9 +46,7 @@ module FailoverInvariant {
     }
   }
 
-  predicate IsFit(r: Run, s: Server) {
-    s.voters == r.voters && !s.changing && !s.stalled && (MayVote(s) <==> s.self in r.voters)
-  }
+  predicate IsFit(r: Run, s: Server) { s.voters == r.voters && !s.changing && !s.stalled }
 
   // All that a lemma needs to know of one server.
   lemma Sound(r: Run, k: nat, i: nat)
@@ -66,6 +64,7 @@ module FailoverInvariant {
     requires IsPossible(r) && i in r.healthy
     ensures IsShaped(r, ServerAt(r, k, i), i) && IsDone(ServerAt(r, k, i)) && i < r.servers
     ensures Now(r, k) >= r.times.write ==> IsFit(r, ServerAt(r, k, i))
+    ensures Now(r, k) >= r.closing && i !in r.voteless ==> ServerAt(r, k, i).hasVote
   { Sound(r, k, i); }
 
   // The notifications of a channel, from the last that has arrived to the last that was sent.
@@ -77,7 +76,7 @@ module FailoverInvariant {
 
   ghost predicate IsTimely(r: Run, now: int, c: Channel) {
     var due := Soon(now, r.times.message);
-    && (forall m | m in c.mail :: m.due <= due)
+    && (forall m | m in c.mail :: m.due <= due + if MayLag(m.it) then r.times.transfer else 0)
     && if c.Closed? then c.until <= due else forall n | 0 <= n < |c.notes| :: c.notes[n].due <= due
   }
 
@@ -198,7 +197,7 @@ module FailoverInvariant {
     assert forall n | n in ChannelAt(r, k, l, f).notes :: n in down.notes;
     if Owed(e, f) > 0 && PeerOf(e.after, f).linked {
       var m :| m in OutputTo(e, f).sent && StageOf(m) == Owed(e, f);
-      assert Due(m, Soon(Now(r, k), r.times.message)) in down.mail;
+      assert Due(m, Soon(Now(r, k), r.times.message) + Lag(r.times, e.after, f, m)) in down.mail;
     }
     if IsFollower(ServerAt(r, k, f), l) && !Stays(e, Leads) {
       var m := if e.before.role.Leads? then k + 1 else k;
@@ -245,7 +244,10 @@ module FailoverInvariant {
     if Acts(r, m, l) { Shaped(r, m, l); KeepsCopying(e); OfCatchUp(e, f); }
     due := Soon(Now(r, m), r.times.message);
     if !ServerAt(r, m, l).copies { return; }
-    if Acts(r, m, f) && e.input == Received(l, Fetch) { Source(r, m, f, l); OfCatchUp(e, l); return; }
+    if Acts(r, m, f) && e.input == Received(l, Fetch) {
+      Source(r, m, f, l); OfCatchUp(e, l);
+      return due + Lag(r.times, e.after, l, Copy(true));
+    }
     due := CopyIsUnderWay(r, m, f, l);
   }
 
@@ -258,17 +260,17 @@ module FailoverInvariant {
     OfRole(ServerAt(r, k, f)); OfRole(ServerAt(r, k, l)); OfEntry(ServerAt(r, k, l), f);
   }
 
-  // A leader counts a follower that has its vote, or will by the first deadline.
+  // A leader counts a follower that has its vote, or will before the cut links have closed.
   ghost predicate IsCounted(r: Run, k: nat, f: nat, l: nat) {
     var s, it, up := ServerAt(r, k, f), PeerOf(ServerAt(r, k, l), f), ChannelAt(r, k, f, l);
     up.Open? && s.hasVote && IsFollower(s, l) ==>
       || (if it.stage > 0 then it.counts else forall m | m in up.mail && m.it.CEpoch? :: m.it.counts)
-      || (s.stage == 6 && exists m | m in up.mail :: m.it.Ack? && m.due <= r.times.message)
+      || (s.stage == 6 && exists m | m in up.mail :: m.it.Ack? && m.due <= r.closing)
   }
 
   // Needs CountsVoters and AnnouncesItsVote.
   lemma {:induction false} CountingHolds(r: Run, k: nat, f: nat, l: nat)
-    requires IsRun(r) && IsPair(r, f, l) && f in r.voters
+    requires IsRun(r) && IsPair(r, f, l) && Votes(r, f)
     ensures IsCounted(r, k, f, l)
   {
     if k == 0 { reveal ChannelAt(); return; }
@@ -281,12 +283,53 @@ module FailoverInvariant {
       EndsDone(e); OfRole(e.after); OfEpochs(e, l); OfTerm(e); Punctual(r, m, f);
       if IsFollower(e.before, l) && IsFollower(e.after, l) && !e.before.hasVote && e.after.hasVote {
         var ack :| ack in OutputTo(e, l).sent && ack.Ack?;
-        assert Due(ack, r.times.message) in ChannelAt(r, k, f, l).mail;
+        Settings(r);
+        assert Due(ack, Soon(Now(r, m), r.times.message)) in ChannelAt(r, k, f, l).mail;
       }
     } else if Acts(r, m, l) {
       EndsDone(e); OfLink(e, f); OfJoining(e, f); OfEpochs(e, f); OfEntry(e.after, f);
     } else {
       OfRole(ServerAt(r, m, f));
     }
+  }
+
+  // Nobody counts a server that lacks its vote, or is about to.
+  ghost predicate IsUncounted(r: Run, k: nat, f: nat, l: nat) {
+    var it, up := PeerOf(ServerAt(r, k, l), f), ChannelAt(r, k, f, l);
+    up.Open? && !ServerAt(r, k, f).hasVote ==>
+      && !(it.stage > 0 && it.counts) && !up.heard.standing.Looking?
+      && (forall n | 0 <= n < |up.notes| :: !up.notes[n].it.standing.Looking?)
+      && (forall m | m in up.mail :: !m.it.Ack? && !(m.it.CEpoch? && m.it.counts))
+  }
+
+  // Needs ClaimsNoVote.
+  lemma {:induction false} VotelessIsUncounted(r: Run, k: nat, f: nat, l: nat)
+    requires IsRun(r) && IsPair(r, f, l)
+    ensures IsUncounted(r, k, f, l)
+  {
+    if k == 0 { reveal ChannelAt(); return; }
+    var m: nat, e := k - 1, StepAt(r, k - 1);
+    VotelessIsUncounted(r, m, f, l); HostStep(r, m, f); HostStep(r, m, l); LinkStep(r, m, f, l); Settings(r);
+    if !IsOpen(r, k, f, l) {
+    } else if Acts(r, m, f) {
+      OfDisk(e); OfBallots(e, l); OfEpochs(e, l);
+    } else if Acts(r, m, l) {
+      EndsDone(e); OfEpochs(e, f); OfEntry(e.after, f);
+    } else {
+      Shaped(r, m, l); OfEntry(ServerAt(r, m, l), f);
+    }
+  }
+
+  // An open link carries a history only from a leader to its follower.
+  lemma {:induction false} HistoryIsOfLeader(r: Run, k: nat, l: nat, f: nat, m: Due<Message>)
+    requires IsRun(r) && IsPair(r, l, f) && IsOpen(r, k, l, f) && m in ChannelAt(r, k, l, f).mail && IsHistory(m.it)
+    ensures PeerOf(ServerAt(r, k, l), f).stage > 0
+  {
+    assert k > 0 by { reveal ChannelAt(); }
+    Settings(r); HostStep(r, k - 1, l); LinkStep(r, k - 1, l, f);
+    assert IsOpen(r, k - 1, f, l) by { LinkHolds(r, k - 1, l, f); }
+    if m !in ChannelAt(r, k - 1, l, f).mail { OfEpochs(StepAt(r, k - 1), f); return; }
+    HistoryIsOfLeader(r, k - 1, l, f, m);
+    if Acts(r, k - 1, l) { OfLink(StepAt(r, k - 1), f); }
   }
 }

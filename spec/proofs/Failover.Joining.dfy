@@ -53,13 +53,14 @@ module FailoverJoining {
     requires IsStable(r, a, z) && l in r.healthy && ServerAt(r, a, l).role.Leads?
     ensures IsHub(r, l) && IsMajority(r, quorum) && forall p | p in quorum :: IsIn(ServerAt(r, z, l), Backers, p)
   {
-    LeadersStay(r, a, z, a, z, l); Stable(r, a, z, z, l); OfRole(ServerAt(r, z, l)); ReachesAQuorum(r, z, l, Backers);
+    LeadersStay(r, a, z, a, z, l); Stable(r, a, z, z, l); OfRole(ServerAt(r, z, l));
+    ReachesAQuorum(r, a, z, z, l, Backers);
     quorum := QuorumOf(ServerAt(r, z, l), Backers);
   }
 
   // A leader that copies steps down soon.
   lemma CopyEnds(r: Run, a: nat, z: nat, l: nat)
-    requires IsStable(r, a, z) && l in r.healthy && Now(r, z) >= Now(r, a) + 2 * r.times.message
+    requires IsStable(r, a, z) && l in r.healthy && Now(r, z) >= Now(r, a) + 2 * r.times.message + r.times.transfer
     ensures !ServerAt(r, a, l).copies
   {
     if !ServerAt(r, a, l).copies { return; }
@@ -154,9 +155,11 @@ module FailoverJoining {
     RoleStays(r, a, z, k, z, l); StableStep(r, a, z, k, l); OfJoining(StepAt(r, k), f);
   }
 
+  function TransferIf(r: Run, carriesHistory: bool): nat { if carriesHistory then r.times.transfer else 0 }
+
   lemma FollowerHears(r: Run, a: nat, z: nat, m: nat, b: nat, f: nat, l: nat, stage: nat)
     requires IsGathered(r, a, z, l) && a <= m <= b <= z && IsPair(r, f, l)
-    requires Now(r, b) >= Now(r, m) + r.times.message && KnownStage(r, m, f, l) >= stage
+    requires Now(r, b) >= Now(r, m) + r.times.message + TransferIf(r, stage == 4) && KnownStage(r, m, f, l) >= stage
     ensures ServerAt(r, b, f).stage >= stage
   {
     RoleStays(r, a, z, a, m, f); Wired(r, a, z, m, f, l); RoleStays(r, a, z, m, b, f);
@@ -173,7 +176,7 @@ module FailoverJoining {
 
   lemma Counts(r: Run, k: nat, f: nat, l: nat)
     requires IsRun(r) && IsPair(r, f, l) && IsOpen(r, k, f, l) && KnownStage(r, k, f, l) > 0
-    requires Now(r, k) >= r.closing && f in r.voters
+    requires Now(r, k) >= r.closing && Votes(r, f)
     ensures PeerOf(ServerAt(r, k, l), f).counts
   {
     Settings(r); CountingHolds(r, k, f, l); JoiningHolds(r, k, f, l); LinkHolds(r, k, f, l); LinkPunctual(r, k, l, f);
@@ -200,9 +203,8 @@ module FailoverJoining {
     {
       IsKnown(r, b, l, p);
       if IsPair(r, p, l) { Shaped(r, a, p); Later(r, a, m); LeaderHears(r, a, z, a, b, p, l, 1); }
-      if IsPair(r, p, l) && p in r.voters {
-        LeaderHears(r, a, z, m, b, p, l, 2 * stage + 1); Wired(r, a, z, b, p, l); Counts(r, b, p, l);
-      }
+      if IsPair(r, p, l) && p in r.voters { LeaderHears(r, a, z, m, b, p, l, 2 * stage + 1); }
+      if IsPair(r, p, l) && Votes(r, p) { Wired(r, a, z, b, p, l); Counts(r, b, p, l); }
     }
     Includes(s, AtStage(2 * stage + 1), Reached(r, l)); OfRole(s);
   }
@@ -211,7 +213,8 @@ module FailoverJoining {
   // Needs AnswersFollowers and AnswersItsLeader.
   lemma FollowerGoesOn(r: Run, a: nat, z: nat, m: nat, k: nat, b: nat, f: nat, l: nat, stage: nat)
     requires IsGathered(r, a, z, l) && a <= m <= k <= b <= z && !ServerAt(r, z, l).copies && stage < 3
-    requires Now(r, m) + r.times.message <= Now(r, k) <= Now(r, b) - r.times.message - r.times.write
+    requires Now(r, m) + r.times.message <= Now(r, k)
+    requires Now(r, k) + r.times.message + r.times.write + TransferIf(r, stage == 1) <= Now(r, b)
     requires IsPair(r, f, l) && ServerAt(r, m, f).stage > 2 * stage
     requires Rank(ServerAt(r, k, l)) > if f in r.voters then 2 * stage + 2 else 6
     ensures ServerAt(r, b, f).stage >= if stage == 2 then 6 else 2 * stage + 3
@@ -221,7 +224,7 @@ module FailoverJoining {
       LeaderHears(r, a, z, m, k, f, l, 2 * stage + 1); Stable(r, a, z, k, l); RoleStays(r, a, z, k, z, l);
       OfEntry(ServerAt(r, k, l), f);
     }
-    var answered := When(r, Now(r, k) + r.times.message);
+    var answered := When(r, Now(r, k) + r.times.message + TransferIf(r, stage == 1));
     FollowerHears(r, a, z, k, answered, f, l, 2 * stage + 2);
     RoleStays(r, a, z, a, answered, f); RoleStays(r, a, z, answered, b, f); WriteEnds(r, a, z, answered, b, f);
     Shaped(r, b, f); OfRole(ServerAt(r, b, f));
@@ -230,15 +233,15 @@ module FailoverJoining {
   // One of the three exchanges between the leader and its voters.
   lemma Exchange(r: Run, a: nat, z: nat, m: nat, l: nat, stage: nat) returns (b: nat)
     requires IsGathered(r, a, z, l) && a <= m <= z && !ServerAt(r, z, l).copies && stage < 3
-    requires Now(r, z) >= Now(r, m) + 2 * r.times.message + 2 * r.times.write
+    requires Now(r, z) >= Now(r, m) + 2 * r.times.message + 2 * r.times.write + TransferIf(r, stage == 1)
     requires AllAt(r, m, l, 2 * stage + 1) && Rank(ServerAt(r, m, l)) > 2 * stage
-    ensures m <= b <= z && Now(r, b) == Now(r, m) + 2 * r.times.message + 2 * r.times.write
+    ensures m <= b <= z && Now(r, b) == Now(r, m) + 2 * r.times.message + 2 * r.times.write + TransferIf(r, stage == 1)
     ensures AllAt(r, b, l, if stage == 2 then 6 else 2 * stage + 3) && Rank(ServerAt(r, b, l)) > 2 * stage + 2
   {
     Settings(r); Later(r, a, m);
     var heard := When(r, Now(r, m) + r.times.message);
     var written := When(r, Now(r, heard) + r.times.write);
-    b := When(r, Now(r, written) + r.times.message + r.times.write);
+    b := When(r, Now(r, written) + r.times.message + r.times.write + TransferIf(r, stage == 1));
     LeaderGoesOn(r, a, z, m, heard, l, stage); RoleStays(r, a, z, a, heard, l); WriteEnds(r, a, z, heard, written, l);
     RoleStays(r, a, z, heard, written, l); RoleStays(r, a, z, written, b, l);
     forall i: nat {:trigger ServerAt(r, b, i)} | IsPair(r, i, l) && i in r.voters
@@ -249,14 +252,14 @@ module FailoverJoining {
   // An observer has its exchanges only with an established leader.
   lemma {:induction false} JoinsLate(r: Run, a: nat, z: nat, m: nat, f: nat, l: nat, left: nat)
     requires IsGathered(r, a, z, l) && a <= m <= z && !ServerAt(r, z, l).copies && IsPair(r, f, l) && 0 < left <= 3
-    requires Now(r, z) >= Now(r, m) + Product(left, 2 * r.times.message + r.times.write)
+    requires Now(r, z) >= Now(r, m) + Product(left, 2 * r.times.message + r.times.write) + TransferIf(r, left >= 2)
     requires Rank(ServerAt(r, m, l)) > 6 && ServerAt(r, m, f).stage > 6 - 2 * left
     ensures ServerAt(r, z, f).stage >= 6
     decreases left
   {
     Settings(r); Later(r, a, m);
     var k := When(r, Now(r, m) + r.times.message);
-    var b := When(r, Now(r, k) + r.times.message + r.times.write);
+    var b := When(r, Now(r, k) + r.times.message + r.times.write + TransferIf(r, left == 2));
     LeadersStay(r, a, z, a, m, l); RoleStays(r, a, z, m, k, l); RoleStays(r, a, z, m, b, l);
     FollowerGoesOn(r, a, z, m, k, if left == 1 then z else b, f, l, 3 - left);
     if left > 1 { JoinsLate(r, a, z, b, f, l, left - 1); }
@@ -276,7 +279,7 @@ module FailoverJoining {
 
   lemma SynchronizationEnds(r: Run, a: nat, z: nat, l: nat)
     requires IsGathered(r, a, z, l) && !ServerAt(r, z, l).copies
-    requires Now(r, z) >= Now(r, a) + 12 * r.times.message + 10 * r.times.write
+    requires Now(r, z) >= Now(r, a) + 12 * r.times.message + 10 * r.times.write + 2 * r.times.transfer
     ensures AllServe(r, z, l)
   {
     Settings(r);

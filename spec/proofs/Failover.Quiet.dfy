@@ -19,8 +19,23 @@ module FailoverQuiet {
 
   predicate IsUpset(r: Run, k: nat) { Fails(r, k, StepAt(r, k).after.self) }
 
+  predicate LacksVote(s: Server) { !s.hasVote && s.gains == 0 }
+
+  opaque predicate AllLackVotes(r: Run, k: nat) {
+    Now(r, k) >= 0 ==> forall i | i in r.voteless :: LacksVote(ServerAt(r, k, i))
+  }
+
+  // No voteless server begins to gain its vote up to state z. Failover.Gains.dfy has the other case.
+  ghost predicate NobodyGains(r: Run, z: nat) { forall k: nat | k <= z :: AllLackVotes(r, k) }
+
+  lemma VoteIsFixed(r: Run, k: nat, i: nat)
+    requires IsRun(r) && i in r.healthy && Now(r, k) >= r.closing >= 0 && (i in r.voteless ==> AllLackVotes(r, k))
+    ensures ServerAt(r, k, i).gains == 0 && (ServerAt(r, k, i).hasVote <==> i !in r.voteless)
+  { reveal AllLackVotes(); Shaped(r, k, i); }
+
   ghost predicate IsQuiet(r: Run, a: nat, z: nat) {
-    IsRun(r) && a <= z && Now(r, a) >= r.closing >= 0 && forall k: nat | a <= k < z :: !IsUpset(r, k)
+    && IsRun(r) && a <= z && Now(r, a) >= r.closing >= 0 && NobodyGains(r, z)
+    && forall k: nat | a <= k < z :: !IsUpset(r, k)
   }
 
   lemma LeadersStay(r: Run, a: nat, z: nat, m: nat, b: nat, i: nat)
@@ -47,7 +62,7 @@ module FailoverQuiet {
     else if at < |ChannelAt(r, k, i, j).notes| { ResignationIsOld(r, a, z, k, i, j, at); }
     else {
       Settings(r); Later(r, a, k); Shaped(r, k, i); LinkHolds(r, k, i, j); LeadersStay(r, a, z, k, b, i);
-      OfBallots(StepAt(r, k), j); OfTerm(StepAt(r, k));
+      VoteIsFixed(r, k, i); OfBallots(StepAt(r, k), j); OfTerm(StepAt(r, k));
       assert false;
     }
   }
@@ -159,11 +174,11 @@ module FailoverQuiet {
     requires IsStable(r, a, z) && a <= k <= z && i in r.healthy
     ensures var s, l := ServerAt(r, k, i), ServerAt(r, k, i).vote.candidate;
             && IsShaped(r, s, i) && IsDone(s) && IsFit(r, s) && i < r.servers && Now(r, k) >= Now(r, a)
-            && (s.role.Leads? ==> l == i && i in r.voters)
+            && (s.role.Leads? ==> l == i && Votes(r, i)) && s.gains == 0 && (s.hasVote <==> i !in r.voteless)
             && (s.role.Follows? ==> IsPair(r, i, l) && ServerAt(r, k, l).role.Leads?)
   {
     var s := ServerAt(r, k, i);
-    Settings(r); Later(r, a, k); Shaped(r, k, i); OfRole(s);
+    Settings(r); Later(r, a, k); Shaped(r, k, i); OfRole(s); VoteIsFixed(r, k, i);
     if s.role.Follows? { IsKnown(r, k, i, s.vote.candidate); Wired(r, a, z, k, i, s.vote.candidate); }
   }
 
@@ -207,7 +222,7 @@ module FailoverQuiet {
     RoleStays(r, a, z, m, k, i); StableStep(r, a, z, k, i);
     if Acts(r, k, i) {
       var e, l := StepAt(r, k), ServerAt(r, k, i).vote.candidate;
-      Stable(r, a, z, k, i); LeadersStay(r, a, z, k, b, i); OfTerm(e); OfDisk(e); KeepsCopying(e);
+      Stable(r, a, z, k, i); Shaped(r, b, i); LeadersStay(r, a, z, k, b, i); OfTerm(e); OfDisk(e); KeepsCopying(e);
       if e.before.role.Follows? { Wired(r, a, z, b, i, l); OfLink(e, l); }
     }
   }
@@ -233,8 +248,8 @@ module FailoverQuiet {
     ensures x == Item(ChannelAt(r, b, p, i), at) && (at == 0 ==> x == PeerOf(ServerAt(r, b, i), p).ballot)
     ensures var s := ServerAt(r, k, p);
             if IsFollower(s, i) then HasNoLeader(x) && ServerAt(r, b - 1, i).role.Leads?
-            else if x.standing.Looking? then x.vote == s.vote && Chooses(r, k, p) && p in r.voters
-            else x == BallotOf(s) && (x.standing.Joining? ==> p !in r.voters)
+            else if x.standing.Looking? then x == Ballot(Looking, s.vote) && Chooses(r, k, p) && Votes(r, p)
+            else x == BallotOf(s) && (x.standing.Joining? ==> !Votes(r, p)) && x.canVote == (p !in r.voteless)
   {
     Settings(r);
     if b < a { Later(r, b, a); }
@@ -243,20 +258,31 @@ module FailoverQuiet {
     x := Item(ChannelAt(r, b, p, i), at);
     assert at == 0 ==> x == PeerOf(ServerAt(r, b, i), p).ballot by { LinkHolds(r, b, p, i); Shaped(r, b, p); }
     if k <= a { Later(r, k, a); }
-    Wired(r, a, z, k, p, i);
+    Wired(r, a, z, k, p, i); VoteIsFixed(r, k, p);
     if k < b && Acts(r, k, p) && IsPassing(StepAt(r, k), x) { StableStep(r, a, z, k, p); Clock(r, k); k := k + 1; }
     Stable(r, a, z, k, p); RoleStays(r, a, z, k - 1, k, p);
     if IsFollower(ServerAt(r, k, p), i) { LedBefore(r, a, z, k, p); LeadersStay(r, a, z, k - 1, b - 1, i); }
   }
 
-  lemma ReachesAQuorum(r: Run, k: nat, i: nat, g: Group)
-    requires IsRun(r) && i in r.healthy && i in r.voters && Now(r, k) >= r.closing
-    requires IsQuorum(ServerAt(r, k, i), g) && (g.Linked? || g.Backers?)
+  lemma BackerHasVote(r: Run, a: nat, z: nat, k: nat, p: nat, l: nat)
+    requires IsStable(r, a, z) && a <= k <= z && IsPair(r, p, l) && IsIn(ServerAt(r, k, l), Backers, p)
+    ensures p !in r.voteless
+  {
+    Wired(r, a, z, k, p, l); VoteIsFixed(r, k, p); VotelessIsUncounted(r, k, p, l); LinkHolds(r, k, p, l);
+    Shaped(r, k, p); Shaped(r, k, l);
+  }
+
+  lemma ReachesAQuorum(r: Run, a: nat, z: nat, k: nat, i: nat, g: Group)
+    requires IsStable(r, a, z) && a <= k <= z && i in r.healthy && Votes(r, i) && IsQuorum(ServerAt(r, k, i), g)
+    requires g.Backers? || (g.Hopeful? && Chooses(r, k, i) && Now(r, k) >= Now(r, a) + r.times.message)
     ensures IsHub(r, i)
   {
-    Settings(r); Shaped(r, k, i);
+    Stable(r, a, z, k, i);
     var quorum := QuorumOf(ServerAt(r, k, i), g);
-    forall p | p in quorum ensures p in Reached(r, i) { IsKnown(r, k, i, p); }
+    forall p | p in quorum && p != i ensures p in Reached(r, i) {
+      IsKnown(r, k, i, p);
+      if g.Backers? { BackerHasVote(r, a, z, k, p, i); } else { var _, _ := Knows(r, a, z, k, i, p, 0); }
+    }
     Fewer(quorum, Reached(r, i));
   }
 }

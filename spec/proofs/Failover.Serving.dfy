@@ -14,11 +14,11 @@ module FailoverServing {
   lemma IsServing(r: Run, k: nat, f: nat, l: nat)
     requires IsRun(r) && AllServe(r, k, l) && IsPair(r, f, l)
     ensures IsServedBy(r, k, f, l) && IsWired(r, k, f, l) && IsWired(r, k, l, f)
-    ensures KnownStage(r, k, f, l) == 6 && (f in r.voters ==> PeerOf(ServerAt(r, k, l), f).counts)
+    ensures KnownStage(r, k, f, l) == 6 && (Votes(r, f) ==> PeerOf(ServerAt(r, k, l), f).counts)
   {
     assert IsServedBy(r, k, f, l);
     LinkHolds(r, k, l, f); JoiningHolds(r, k, f, l); Shaped(r, k, f); Shaped(r, k, l);
-    if f in r.voters { Counts(r, k, f, l); }
+    if Votes(r, f) { Counts(r, k, f, l); }
     OfRole(ServerAt(r, k, f)); OfEntry(ServerAt(r, k, l), f);
   }
 
@@ -74,6 +74,7 @@ module FailoverServing {
             && (if Acts(r, k, i) then StepAt(r, k).before == s && StepAt(r, k).after == t && DoesItsDuties(StepAt(r, k))
                 else s == t)
             && s.self == i && |t.peers| == r.servers && i < r.servers && l < r.servers && IsFit(r, s) && Now(r, k) >= 0
+            && (i !in r.voteless ==> s.hasVote)
             && if i == l then IsEstablished(s) && IsEstablished(t) && s.awaited == 0
                else && StageUnder(s, l) == 6 == StageUnder(t, l)
                     && HasLink(ServerAt(r, k + 1, i), l) && HasLink(ServerAt(r, k + 1, l), i)
@@ -93,6 +94,7 @@ module FailoverServing {
     forall n: nat | k <= n <= b ensures ChannelAt(r, n, i, j).Open? && ChannelAt(r, n, j, i).Open? {
       KeepServing(r, a, n, l); IsServing(r, n, if i == l then j else i, l);
     }
+    assert Lag(r.times, StepAt(r, k).after, j, m) == 0 by { Shaped(r, k + 1, i); }
     next := SentArrives(r, k, b, i, j, m);
   }
 

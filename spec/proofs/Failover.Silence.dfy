@@ -88,14 +88,14 @@ module FailoverSilence {
   lemma IsPinged(r: Run, a: nat, b: nat, f: nat, l: nat) returns (k: nat)
     requires IsRun(r) && IsPair(r, f, l) && a <= b && IsOpenDuring(r, a, b, l, f) && Now(r, a) >= 0
     requires forall m: nat {:trigger ServerAt(r, m, l)} | a <= m <= b ::
-               IsEstablished(ServerAt(r, m, l)) && PeerOf(ServerAt(r, m, l), f).stage > 0
+               IsEstablished(ServerAt(r, m, l)) && PeerOf(ServerAt(r, m, l), f).stage > 4
     requires Now(r, b) >= Now(r, a) + r.times.heartbeat + 2 * r.times.message
     ensures a <= k < b && Takes(r, k, f, Received(l, Ping))
   {
     assert Heartbeat in HostAt(r, a, l).alarms by { Sound(r, a, l); }
     var m := AlarmRings(r, a, b, l, Heartbeat);
     var e := StepAt(r, m);
-    assert Ping in OutputTo(e, f).sent && PeerOf(e.after, f).linked by {
+    assert Ping in OutputTo(e, f).sent && PeerOf(e.after, f).linked && Lag(r.times, e.after, f, Ping) == 0 by {
       HostStep(r, m, l); Later(r, a, m); Punctual(r, m, l);
       OfTimers(e); OfHeartbeats(e, f); EndsDone(e); OfEntry(e.after, f);
     }
@@ -125,14 +125,14 @@ module FailoverSilence {
     }
     WasOpen(r, a, b, f, l);
     forall k: nat {:trigger ServerAt(r, k, l)} | a <= k <= b
-      ensures IsEstablished(ServerAt(r, k, l)) && PeerOf(ServerAt(r, k, l), f).stage > 0
+      ensures IsEstablished(ServerAt(r, k, l)) && PeerOf(ServerAt(r, k, l), f).stage > 4
     {
       JoiningHolds(r, k, f, l); Shaped(r, k, f); Shaped(r, k, l); OfEntry(ServerAt(r, k, l), f);
     }
     var k := IsPinged(r, a, b, f, l);
   }
 
-  predicate IsUnheard(s: Server, f: nat) { IsEstablished(s) && PeerOf(s, f).stage > 0 && !PeerOf(s, f).alive }
+  predicate IsUnheard(s: Server, f: nat) { IsEstablished(s) && PeerOf(s, f).stage > 4 && !PeerOf(s, f).alive }
 
   // Needs NotesLife and AnswersPings.
   lemma LeaderHearsFollower(r: Run, b: nat, f: nat, l: nat)
@@ -158,9 +158,9 @@ module FailoverSilence {
     WasOpen(r, a, b, l, f);
     var m := IsPinged(r, a, pinged, f, l);
     var e := StepAt(r, m);
-    assert Pong in OutputTo(e, l).sent && PeerOf(e.after, l).linked by {
+    assert Pong in OutputTo(e, l).sent && PeerOf(e.after, l).linked && Lag(r.times, e.after, l, Pong) == 0 by {
       HostStep(r, m, f); LinkStep(r, m, f, l); JoiningHolds(r, m, f, l); Shaped(r, m, l); OfHeartbeats(e, l);
-      OfLink(e, l);
+      OfLink(e, l); OfTerm(e);
     }
     var k := SentArrives(r, m, b, f, l, Pong);
   }

@@ -53,7 +53,7 @@ module FailoverSteps {
   lemma HostStep(r: Run, k: nat, i: nat)
     requires IsPossible(r)
     ensures MayHappen(r, k) && Now(r, k + 1) == Now(r, k) + (if r.events(k).Tick? then 1 else 0)
-    ensures HostAt(r, k + 1, i) == if Acts(r, k, i) then NextHost(r, Now(r, k), HostAt(r, k, i), StepAt(r, k))
+    ensures HostAt(r, k + 1, i) == if Acts(r, k, i) then NextHost(r.times, Now(r, k), HostAt(r, k, i), StepAt(r, k))
                                    else HostAt(r, k, i)
     ensures ServerAt(r, k + 1, i) == if Acts(r, k, i) then StepAt(r, k).after else ServerAt(r, k, i)
   {
@@ -63,7 +63,7 @@ module FailoverSteps {
   }
 
   lemma LinkStep(r: Run, k: nat, i: nat, j: nat)
-    ensures ChannelAt(r, k + 1, i, j) == NextChannel(r, Now(r, k), ChannelAt(r, k, i, j), r.events(k), i, j)
+    ensures ChannelAt(r, k + 1, i, j) == NextChannel(r.times, Now(r, k), ChannelAt(r, k, i, j), r.events(k), i, j)
   { reveal ChannelAt(); }
 
   lemma Punctual(r: Run, k: nat, i: nat)

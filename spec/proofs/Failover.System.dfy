@@ -15,8 +15,9 @@ module FailoverSystem {
     | Act(step: Step, due: int, repeats: bool)
 
   // The links that don't work are closed from `closing` on. The servers that aren't `voters` are observers.
+  // The `voteless` servers may lack their vote, as after the loss of a disk, and may gain it at any time or never.
   datatype Run = Run(
-    servers: nat, voters: set<nat>, healthy: set<nat>, links: set<(nat, nat)>,
+    servers: nat, voters: set<nat>, healthy: set<nat>, voteless: set<nat>, links: set<(nat, nat)>,
     patience: nat, times: Times, start: int, closing: int, events: nat -> Event)
 
   // The link between two servers works.
@@ -26,18 +27,20 @@ module FailoverSystem {
 
   predicate IsMajority(r: Run, servers: set<nat>) { servers <= r.voters && 2 * |servers| > |r.voters| }
 
-  function Reached(r: Run, i: nat): set<nat> { set p | p in r.voters && (p == i || IsPair(r, p, i)) }
+  predicate Votes(r: Run, i: nat) { i in r.voters && i !in r.voteless }
 
-  // A *hub* is a voter with working links to a quorum.
-  predicate IsHub(r: Run, i: nat) { i in r.healthy && i in r.voters && IsMajority(r, Reached(r, i)) }
+  function Reached(r: Run, i: nat): set<nat> { set p | p in r.voters && Votes(r, p) && (p == i || IsPair(r, p, i)) }
 
-  function LengthOf(r: Run, alarm: Alarm): nat {
+  // A *hub* is a voter with working links to a quorum, all of whom have their votes.
+  predicate IsHub(r: Run, i: nat) { i in r.healthy && Votes(r, i) && IsMajority(r, Reached(r, i)) }
+
+  function LengthOf(times: Times, alarm: Alarm): nat {
     match alarm
-    case Resend => r.times.resend
-    case Settles => r.times.settle
-    case Heartbeat => r.times.heartbeat
-    case Discovery | Synchronization => r.times.init
-    case QuorumCheck | LeaderSilent => r.times.sync
+    case Resend => times.resend
+    case Settles => times.settle
+    case Heartbeat => times.heartbeat
+    case Discovery | Synchronization => times.init
+    case QuorumCheck | LeaderSilent => times.sync
   }
 
   // A deadline of something that begins now. Nothing is due before time 0.
@@ -60,12 +63,12 @@ module FailoverSystem {
 
   predicate IsBy(event: Event, i: nat) { event.Act? && event.step.after.self == i }
 
-  function NextHost(r: Run, now: int, h: Host, e: Step): Host {
+  function NextHost(times: Times, now: int, h: Host, e: Step): Host {
     var kept := if e.input.Started? then map[] else if e.input.Fired? then h.alarms - {e.input.alarm} else h.alarms;
     var left := if e.input.Started? || Finished(e) > |h.disk| then [] else h.disk[Finished(e)..];
-    Host(e.after, kept + (map a | a in e.armed :: now + LengthOf(r, a)),
-         left + AllDue(e.written, Soon(now, r.times.write)),
-         (p: nat) => if PeerOf(h.server, p).linked then Soon(now, r.times.reopen) else h.lacks(p))
+    Host(e.after, kept + (map a | a in e.armed :: now + LengthOf(times, a)),
+         left + AllDue(e.written, Soon(now, times.write)),
+         (p: nat) => if PeerOf(h.server, p).linked then Soon(now, times.reopen) else h.lacks(p))
   }
 
   // A server that has never run.
@@ -75,9 +78,11 @@ module FailoverSystem {
            false, false, false, false, 0, 0, 0, own, false, false, 0, 0)
   }
 
+  function ForAll(deadline: int): nat -> int { _ => deadline }
+
   opaque function HostAt(r: Run, k: nat, i: nat): Host {
-    if k == 0 then Host(Blank(r, i), map[Resend := r.start], [], _ => r.times.reopen)
-    else if IsBy(r.events(k - 1), i) then NextHost(r, Now(r, k - 1), HostAt(r, k - 1, i), r.events(k - 1).step)
+    if k == 0 then Host(Blank(r, i), map[Resend := r.start], [], ForAll(r.times.reopen))
+    else if IsBy(r.events(k - 1), i) then NextHost(r.times, Now(r, k - 1), HostAt(r, k - 1, i), r.events(k - 1).step)
     else HostAt(r, k - 1, i)
   }
 
@@ -90,8 +95,18 @@ module FailoverSystem {
     | Closed(until: int, mail: set<Due<Message>>)
     | Open(heard: Ballot, notes: seq<Due<Ballot>>, mail: set<Due<Message>>)
 
-  function NextChannel(r: Run, now: int, c: Channel, event: Event, from: nat, to: nat): Channel {
-    var due := Soon(now, r.times.message);
+  // A host reports the bytes of a long message as heartbeats (ZAB-LINK-3), so these can come unsent.
+  predicate IsSignOfLife(m: Message) { m.Ping? || m.Pong? }
+
+  predicate MayLag(m: Message) { IsHistory(m) || m.Copy? || IsSignOfLife(m) }
+
+  // A history is under way while a leader awaits ACKNEWLEADER, and may be while a follower awaits NEWLEADER.
+  function Lag(times: Times, sender: Server, to: nat, m: Message): nat {
+    if MayLag(m) && (PeerOf(sender, to).stage == 4 || StageUnder(sender, to) == 3) then times.transfer else 0
+  }
+
+  function NextChannel(times: Times, now: int, c: Channel, event: Event, from: nat, to: nat): Channel {
+    var due := Soon(now, times.message);
     if event.Tick? then c
     else if !event.Act? then
       if !((event.a == from && event.b == to) || (event.a == to && event.b == from)) then c
@@ -103,14 +118,14 @@ module FailoverSystem {
       then Closed(due, c.mail)
       else if IsBy(event, from) && PeerOf(e.after, to).linked then
         Open(c.heard, c.notes + AllDue(OutputTo(e, to).told, due),
-             c.mail + set m | m in OutputTo(e, to).sent :: Due(m, due))
+             c.mail + set m | m in OutputTo(e, to).sent :: Due(m, due + Lag(times, e.after, to, m)))
       else if !IsBy(event, to) || !IsFrom(e.input, from) then c
       else if e.input.Told? then (if c.notes == [] then c else Open(c.notes[0].it, c.notes[1..], c.mail))
       else if event.repeats then c else c.(mail := c.mail - {Due(e.input.message, event.due)})
   }
 
   opaque function ChannelAt(r: Run, k: nat, from: nat, to: nat): Channel {
-    if k > 0 then NextChannel(r, Now(r, k - 1), ChannelAt(r, k - 1, from, to), r.events(k - 1), from, to)
+    if k > 0 then NextChannel(r.times, Now(r, k - 1), ChannelAt(r, k - 1, from, to), r.events(k - 1), from, to)
     else Closed(if IsPair(r, from, to) then r.times.message else r.closing, {})
   }
 
@@ -120,6 +135,7 @@ module FailoverSystem {
   ghost predicate IsShaped(r: Run, s: Server, i: nat) {
     && s.self == i && s.own.candidate == i && !IsBlank(s.own) && |s.peers| == r.servers && s.patience == r.patience
     && s.awaited <= s.writes && !PeerOf(s, i).linked && (s.copies ==> s.role.Leads?)
+    && s.gains <= (if s.hasVote then 0 else s.writes)
     && (s.changing || s.observes == (i !in s.voters))
     && (match s.role
         case Elects => s.stage == 0 == s.awaited
@@ -132,9 +148,6 @@ module FailoverSystem {
   opaque ghost predicate DoesItsDuties(e: Step) {
     JudgeServer(e).Allowed? && forall p: nat | p < |e.after.peers| :: JudgePeer(e, p).Allowed?
   }
-
-  // A host reports the bytes of a long message as heartbeats (ZAB-LINK-3), so these can come unsent.
-  predicate IsSignOfLife(m: Message) { m.Ping? || m.Pong? }
 
   ghost predicate MayGet(r: Run, k: nat, i: nat, event: Event)
     requires event.Act?
@@ -175,7 +188,8 @@ module FailoverSystem {
 
   ghost predicate IsPunctual(r: Run, k: nat, i: nat) {
     var now, h := Now(r, k), HostAt(r, k, i);
-    && (now >= 0 ==> h.server.voters == r.voters && !h.server.changing && (i in r.voters ==> h.server.hasVote))
+    && (now >= 0 ==> h.server.voters == r.voters && !h.server.changing)
+    && (now >= r.closing - r.times.sync && i !in r.voteless ==> h.server.hasVote)
     && (forall alarm | alarm in h.alarms :: now < Soon(h.alarms[alarm], r.times.message))
     && (forall w | w in h.disk :: now < w.due)
   }
@@ -198,7 +212,7 @@ module FailoverSystem {
   }
 
   opaque ghost predicate IsFavourable(r: Run) {
-    && (exists i: nat :: IsHub(r, i))
+    && (exists i: nat :: IsHub(r, i)) && r.voteless <= r.healthy
     && r.closing >= r.times.sync && AreRoomy(r.times, r.patience, |r.voters|, r.servers)
   }
 

@@ -3,6 +3,7 @@
 // Each server has two upsets to spend while its old timers run: its timeout as a follower, and the end of a term that
 // it didn't win patiently. At least every second upset is one of those.
 include "Failover.Backoff.dfy"
+include "Failover.Gains.dfy"
 include "Failover.Serving.dfy"
 
 module FailoverTheorems {
@@ -16,15 +17,21 @@ module FailoverTheorems {
   import opened FailoverElection
   import opened FailoverJoining
   import opened FailoverBackoff
+  import opened FailoverGains
   import opened FailoverServing
 
-  function Bound(r: Run): int { r.closing + r.times.settle + AllAttempts(r.times, |r.voters|, r.servers) }
+  // The bound if no server gains its vote.
+  function Horizon(r: Run): int { r.closing + Round(r) }
 
-  // Failover ends: from the bound on, a hub is established and the only leader, and all its neighbours serve under it.
-  // Each of its proposals is then committed on all of them within three messages and a write.
+  function Round(r: Run): nat { r.times.settle + AllAttempts(r.times, |r.voters|, r.servers) }
+
+  function Bound(r: Run): int { Horizon(r) + Product(|r.voteless|, r.times.write + r.times.sync + Round(r)) }
+
+  // Failover ends: from the bound on, a voter with links to a quorum is established and the only leader, and all its
+  // neighbours serve under it. They all commit each of its proposals within three messages and a write.
   lemma FailoverEnds(r: Run) returns (l: nat)
     requires IsRun(r)
-    ensures IsHub(r, l)
+    ensures IsHub(r.(voteless := {}), l)
     ensures forall k: nat | Now(r, k) >= Bound(r) :: IsEstablished(ServerAt(r, k, l)) && HasNoRival(r, k, l)
     ensures forall k: nat, f: nat | Now(r, k) >= Bound(r) && IsPair(r, f, l) :: ServesUnder(r, k, f, l)
     ensures forall k: nat, b: nat, i: nat {:trigger StepAt(r, k), ServerAt(r, b, i)} |
@@ -32,20 +39,42 @@ module FailoverTheorems {
               && Now(r, b) >= Now(r, k) + 3 * r.times.message + r.times.write ::
               ServerAt(r, b, i).committed >= StepAt(r, k).after.last
   {
-    var z;
-    z, l := SomeAttemptSucceeds(r);
-    forall k: nat {:trigger Now(r, k)} | Now(r, k) >= Bound(r) ensures AllServe(r, k, l) && HasNoRival(r, k, l) {
-      if k < z { Later(r, k, z); }
-      KeepServing(r, z, k, l); LeadsAlone(r, z, k, l);
+    var q, z;
+    q, z, l := SomeRoundSucceeds(r);
+    Fewer(Reached(q, l), Reached(r.(voteless := {}), l));
+    forall k: nat {:trigger Now(r, k)} | Now(r, k) >= Bound(r)
+      ensures AllServe(q, k, l) && IsEstablished(ServerAt(r, k, l)) && HasNoRival(r, k, l)
+    {
+      SameHost(r, q, k, l);
+      if k < z { Later(q, k, z); }
+      KeepServing(q, z, k, l); LeadsAlone(q, z, k, l);
+      forall i: nat ensures ServerAt(r, k, i) == ServerAt(q, k, i) { SameHost(r, q, k, i); }
     }
     forall k: nat, f: nat | Now(r, k) >= Bound(r) && IsPair(r, f, l) ensures ServesUnder(r, k, f, l) {
-      IsServing(r, k, f, l);
+      IsServing(q, k, f, l); SameHost(r, q, k, f);
     }
     forall k: nat, b: nat, i: nat {:trigger StepAt(r, k), ServerAt(r, b, i)} |
       && Now(r, k) >= Bound(r) && Takes(r, k, l, Proposed) && (i == l || IsPair(r, i, l))
       && Now(r, b) >= Now(r, k) + 3 * r.times.message + r.times.write
       ensures ServerAt(r, b, i).committed >= StepAt(r, k).after.last
-    { AllCommit(r, k, b, i, l); }
+    { SameHost(r, q, k, l); SameHost(r, q, b, i); AllCommit(q, k, b, i, l); }
+  }
+
+  lemma {:induction false} SomeRoundSucceeds(r: Run) returns (q: Run, end: nat, l: nat)
+    requires IsRun(r)
+    ensures IsRetold(r, q) && IsRun(q) && Succeeds(q, end, l, Bound(r))
+    decreases |r.voteless|
+  {
+    hide AllServe;
+    Settings(r);
+    var last := When(r, Horizon(r));
+    if NobodyGains(r, last) {
+      q := r;
+      end, l := SomeAttemptSucceeds(r, last);
+    } else {
+      q := AfterAGain(r, last);
+      q, end, l := SomeRoundSucceeds(q);
+    }
   }
 
   lemma LeadsAlone(r: Run, a: nat, b: nat, l: nat)
@@ -72,11 +101,11 @@ module FailoverTheorems {
   {
     Settings(r);
     var stable := GetsStable(r, a, z);
-    var elected := When(r, Now(r, stable) + r.times.settle + 4 * r.times.message);
+    var elected := When(r, Now(r, stable) + r.times.settle + 5 * r.times.message);
     ElectionEnds(r, stable, elected);
     l :| l in r.healthy && ServerAt(r, elected, l).role.Leads?;
     var joined := Gather(r, elected, z, l);
-    end := When(r, Now(r, z) - 2 * r.times.message);
+    end := When(r, Now(r, z) - 2 * r.times.message - r.times.transfer);
     CopyEnds(r, end, z, l); SynchronizationEnds(r, joined, end, l);
   }
 
@@ -131,8 +160,8 @@ module FailoverTheorems {
   }
 
   // Within the time of an attempt all serve, or step z uses up an upset, or it ends a term that began patiently at b.
-  lemma Try(r: Run, a: nat, horizon: int) returns (z: nat, b: nat, l: nat)
-    requires IsRun(r) && Now(r, a) >= r.closing + r.times.settle
+  lemma Try(r: Run, a: nat, horizon: int, last: nat) returns (z: nat, b: nat, l: nat)
+    requires IsRun(r) && Now(r, a) >= r.closing + r.times.settle && NobodyGains(r, last) && Now(r, last) == horizon
     requires Now(r, a) + Attempt(r.times) <= horizon <= Now(r, a) + r.times.init
     ensures || Succeeds(r, z, l, Now(r, a) + Attempt(r.times))
             || (&& Now(r, a) <= Now(r, z + 1) <= Now(r, a) + Attempt(r.times)
@@ -163,12 +192,12 @@ module FailoverTheorems {
     z, l := QuietAttemptSucceeds(r, a, end);
   }
 
-  lemma SomeAttemptSucceeds(r: Run) returns (end: nat, l: nat)
-    requires IsRun(r)
-    ensures Succeeds(r, end, l, Bound(r))
+  lemma SomeAttemptSucceeds(r: Run, last: nat) returns (end: nat, l: nat)
+    requires IsRun(r) && NobodyGains(r, last) && Now(r, last) == Horizon(r)
+    ensures Succeeds(r, end, l, Horizon(r))
   {
     Settings(r);
-    var first, horizon := r.closing + r.times.settle, Bound(r);
+    var first, horizon := r.closing + r.times.settle, Horizon(r);
     var a: nat := When(r, first);
     var tries: nat := |r.voters| + r.servers + 1;
     FewUpsets(r, a, horizon, r.servers, r.voters);
@@ -177,10 +206,10 @@ module FailoverTheorems {
       invariant 0 <= UpsetsLeft(r, a, horizon, r.servers) < tries
       decreases tries
     {
-      var z, b, leader := Try(r, a, horizon);
+      var z, b, leader := Try(r, a, horizon, last);
       if Succeeds(r, z, leader, horizon) { return z, leader; }
       var next;
-      end, next, l := Try(r, z + 1, horizon);
+      end, next, l := Try(r, z + 1, horizon, last);
       if Succeeds(r, end, l, horizon) { return; }
       if UpsetsLeft(r, end + 1, horizon, r.servers) == UpsetsLeft(r, a, horizon, r.servers) {
         NotTwice(r, b, z, next, end);

@@ -65,7 +65,9 @@ module FailoverTime {
 
   lemma MailArrives(r: Run, a: nat, b: nat, i: nat, j: nat, m: Due<Message>) returns (k: nat)
     requires IsRun(r) && IsPair(r, i, j) && a <= b && IsOpenDuring(r, a, b, i, j) && m in ChannelAt(r, a, i, j).mail
-    requires Now(r, b) >= Now(r, a) + r.times.message && Now(r, a) >= 0
+    requires Now(r, a) >= 0
+    requires || Now(r, b) >= m.due
+             || Now(r, b) >= Now(r, a) + r.times.message + if MayLag(m.it) then r.times.transfer else 0
     ensures a <= k < b && Takes(r, k, j, Received(i, m.it))
   {
     assert m.due <= Now(r, b) by { LinkHolds(r, a, i, j); }
@@ -82,22 +84,22 @@ module FailoverTime {
   lemma SentArrives(r: Run, a: nat, b: nat, i: nat, j: nat, m: Message) returns (k: nat)
     requires IsRun(r) && IsPair(r, i, j) && a < b && IsOpenDuring(r, a, b, i, j)
     requires Acts(r, a, i) && m in OutputTo(StepAt(r, a), j).sent && PeerOf(StepAt(r, a).after, j).linked
-    requires Now(r, b) >= Now(r, a) + r.times.message && Now(r, a) >= 0
+    requires Now(r, b) >= Now(r, a) + r.times.message + Lag(r.times, StepAt(r, a).after, j, m) && Now(r, a) >= 0
     ensures a < k < b && Takes(r, k, j, Received(i, m))
   {
     Clock(r, a); LinkStep(r, a, i, j);
-    k := MailArrives(r, a + 1, b, i, j, Due(m, Now(r, a) + r.times.message));
+    k := MailArrives(r, a + 1, b, i, j, Due(m, Now(r, a) + r.times.message + Lag(r.times, StepAt(r, a).after, j, m)));
   }
 
   // The first step that takes an alarm or sets it again.
   lemma AlarmRings(r: Run, a: nat, b: nat, i: nat, alarm: Alarm) returns (k: nat)
     requires IsPossible(r) && i in r.healthy && a <= b && alarm in HostAt(r, a, i).alarms
-    requires Now(r, b) >= Now(r, a) + LengthOf(r, alarm) + r.times.message && Now(r, a) >= 0
+    requires Now(r, b) >= Now(r, a) + LengthOf(r.times, alarm) + r.times.message && Now(r, a) >= 0
     ensures a <= k < b && Acts(r, k, i) && (StepAt(r, k).input == Fired(alarm) || alarm in StepAt(r, k).armed)
-    ensures Now(r, k) < Now(r, a) + LengthOf(r, alarm) + r.times.message
+    ensures Now(r, k) < Now(r, a) + LengthOf(r.times, alarm) + r.times.message
   {
     var time := HostAt(r, a, i).alarms[alarm];
-    assert time <= Now(r, a) + LengthOf(r, alarm) by { Sound(r, a, i); }
+    assert time <= Now(r, a) + LengthOf(r.times, alarm) by { Sound(r, a, i); }
     k := a;
     while true
       invariant a <= k <= b && alarm in HostAt(r, k, i).alarms && HostAt(r, k, i).alarms[alarm] == time

@@ -26,11 +26,11 @@ module FailoverTimeouts {
   lemma PhaseEnds(r: Run, a: nat, b: nat, i: nat)
     requires KeepsPhase(r, a, b, i) && !IsEstablished(ServerAt(r, a, i))
     requires HearsNothingFrom(r, a, b, i, ServerAt(r, a, i).vote.candidate)
-    ensures Now(r, b) < Now(r, a) + LengthOf(r, TimeoutOf(ServerAt(r, a, i))) + r.times.message
+    ensures Now(r, b) < Now(r, a) + LengthOf(r.times, TimeoutOf(ServerAt(r, a, i))) + r.times.message
   {
     var alarm := TimeoutOf(ServerAt(r, a, i));
     Shaped(r, a, i);
-    if Now(r, b) < Now(r, a) + LengthOf(r, alarm) + r.times.message { return; }
+    if Now(r, b) < Now(r, a) + LengthOf(r.times, alarm) + r.times.message { return; }
     assert alarm in HostAt(r, a, i).alarms by { Sound(r, a, i); }
     var k := AlarmRings(r, a, b, i, alarm);
     HostStep(r, k, i); Later(r, a, k); OfTimers(StepAt(r, k));

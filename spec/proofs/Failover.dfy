@@ -6,18 +6,23 @@
 module Failover {
   newtype {:nativeType "long"} Zxid = z: int | 0 <= z < 0x8000_0000_0000_0000
 
-  datatype Vote = Vote(epoch: int, zxid: Zxid, candidate: nat)
+  datatype Vote = Vote(epoch: int, zxid: Zxid, candidate: nat, failures: nat := 0)
+
+  const NoVote := Vote(0, 0, 0)
 
   datatype Standing = Unknown | Looking | Joining | Following | Leading
 
   // What a NOTIFICATION says.
-  datatype Ballot = Ballot(standing: Standing, vote: Vote)
+  datatype Ballot = Ballot(standing: Standing, vote: Vote, canVote: bool := true)
 
-  const NoBallot := Ballot(Unknown, Vote(0, 0, 0))
+  const NoBallot := Ballot(Unknown, NoVote)
 
   predicate IsAhead(a: Vote, b: Vote) { a.epoch > b.epoch || (a.epoch == b.epoch && a.zxid > b.zxid) }
 
-  predicate IsBetter(a: Vote, b: Vote) { IsAhead(a, b) || (!IsAhead(b, a) && a.candidate > b.candidate) }
+  predicate IsBetter(a: Vote, b: Vote) {
+    if IsBlank(a) != IsBlank(b) then IsBlank(b) else if a.failures != b.failures then a.failures < b.failures
+    else IsAhead(a, b) || (!IsAhead(b, a) && a.candidate > b.candidate)
+  }
 
   predicate IsLevel(a: Vote, b: Vote) { a.epoch == b.epoch && a.zxid == b.zxid }
 
@@ -55,7 +60,8 @@ module Failover {
     steady: bool,      // it has voted for this server since that began its wait
     stage: nat, counts: bool, alive: bool,
     refused: bool,     // it has answered NEWEPOCH, but not with a promise that counts
-    position: Zxid)
+    position: Zxid,
+    history: Vote := NoVote)  // what it has reported with its promise, if that is ahead of the leader
 
   const Stranger := Peer(false, NoBallot, false, 0, false, false, false, 0)
 
@@ -64,7 +70,7 @@ module Failover {
   datatype Server = Server(
     self: nat,
     voters: set<nat>,  // by its own history
-    changing: bool,    // it is in the middle of a reconfig or of gaining its vote, which suspends some duties
+    changing: bool,    // it is in the middle of a reconfig, which suspends some duties
     observes: bool,    // it is no voter, and no reconfig makes it act as one
     patience: nat,     // the setting MaxUnansweredVotes
     peers: seq<Peer>, role: Role,
@@ -76,10 +82,11 @@ module Failover {
     writes: nat,       // how many writes are in flight
     awaited: nat,      // how many of them must finish before it can go on to its next stage
     epoch: int,        // its accepted epoch; for a leader the epoch that it has chosen, or the least that it can choose
-    recent: Vote,      // a new leader's most recent follower, or its own vote if none is ahead
+    recent: Vote,      // the follower whose history a leader copies
     copies: bool,      // it has asked that follower for its history
     spent: bool,       // its epoch has no zxid left
-    last: Zxid, committed: Zxid)
+    last: Zxid, committed: Zxid,
+    gains: nat := 0)   // while it writes that it has its vote, how many writes must finish for that
 
   datatype Input =
     | Started | Connected(peer: nat) | Disconnected(peer: nat)
@@ -104,7 +111,7 @@ module Failover {
   function BallotOf(s: Server): Ballot {
     var standing := if s.role.Leads? then Leading else if s.role.Follows? then Following
                     else if MayVote(s) then Looking else Joining;
-    Ballot(standing, s.vote)
+    Ballot(standing, s.vote, s.hasVote && !(s.stalled && s.role.Elects?))
   }
 
   predicate IsFollower(s: Server, leader: nat) { s.role.Follows? && s.vote.candidate == leader }
@@ -126,17 +133,19 @@ module Failover {
   predicate Supports(b: Ballot, s: Server) { b == Ballot(Looking, s.vote) }
 
   // The servers that a server counts, by what it knows.
-  datatype Group = Linked | Able | Supporters | Steady | Backers | Willing | AtStage(stage: nat) | Alive | Uncommitted
+  datatype Group =
+    | Hopeful | Able | Supporters | Steady | Backers | Willing | Covered | AtStage(stage: nat) | Alive | Uncommitted
 
   predicate IsIn(s: Server, g: Group, p: nat) {
     var it := PeerOf(s, p);
     match g
-    case Linked => p == s.self || it.linked
-    case Able => p == s.self || (it.linked && !it.ballot.standing.Joining?)
+    case Hopeful => p == s.self || (it.linked && it.ballot.canVote)
+    case Able => p == s.self || (it.linked && it.ballot.canVote && it.ballot.standing !in {Unknown, Joining})
     case Supporters => p == s.self || Supports(it.ballot, s)
     case Steady => p == s.self || (it.steady && Supports(it.ballot, s))
     case Backers => p == s.self || (it.stage > 0 && it.counts) || Supports(it.ballot, s)
     case Willing => p == s.self || (it.stage > 0 && it.counts && !it.refused)
+    case Covered => p == s.self || (it.stage >= 3 && it.counts && !IsAhead(it.history, s.recent))
     case AtStage(least) => p == s.self || (it.stage >= least && it.counts)
     case Alive => p == s.self || (it.stage > 0 && it.counts && it.alive)
     case Uncommitted => (p == s.self || it.stage >= 5) && it.position > s.committed
@@ -189,8 +198,8 @@ module Failover {
     | BacksOff | KeepsBackingOff | LeadsAfterItsWait | RestartsItsWait | KeepsItsWait | EndsTheWait
     | KeepsItsRole | FollowsOnlyLeaders | KeepsItsHistory | LeaderStays | FollowerStays | LeavesAFormerLeader
     | FollowerMovesOn | LeaderMovesOn | SendsTheNextMessage | AwaitsItsPeers | ReportsItsPast | ChoosesALaterEpoch
-    | CountsVoters | AnnouncesItsVote
-    | CountsPromises | NotesTheMostRecent | CopiesForAReason | AsksForHistory | SendsItsHistory | FinishesTheCopy
+    | CountsVoters | AnnouncesItsVote | ClaimsNoVote | GainsItsVote | KeepsItsRank
+    | CountsPromises | NotesHistories | CopiesForAReason | AsksForHistory | SendsItsHistory | FinishesTheCopy
     | TracksItsWrites | Recovers | Withdraws
     | SetsResend | CountsSilence | DropsSilentCandidate | SetsTimeout | PostponesForAReason | GivesUp | SetsHeartbeat
     | Pings | AnswersPings | NotesLife
@@ -203,10 +212,11 @@ module Failover {
     var chosen := PeerOf(s, s.vote.candidate).ballot;
     if s.changing then Allowed else
     // ZAB-ELECT-6: a server without a leader joins a peer that says that it leads.
-    if !(s.stalled || forall p | 0 <= p < |s.peers| :: !PeerOf(s, p).ballot.standing.Leading?) then JoinsALeader else
+    if !(s.stalled || s.gains > 0 || forall p | 0 <= p < |s.peers| :: !PeerOf(s, p).ballot.standing.Leading?)
+    then JoinsALeader else
     // ZAB-ELECT-7: a server votes for a peer that votes for itself, for itself if it reaches a quorum, or for nobody.
     if !(if s.vote.candidate != s.self then Supports(chosen, s) && !IsBlank(s.vote)
-         else MayVote(s) && !IsBlank(s.vote) ==> s.vote == s.own && IsQuorum(s, Linked))
+         else MayVote(s) && !IsBlank(s.vote) ==> s.vote == s.own && IsQuorum(s, Hopeful))
     then VotesForACandidate else
     if !MayVote(s) then Allowed else
     // ZAB-ELECT-7: a server that reaches a quorum votes for itself, or for a better candidate.
@@ -243,7 +253,7 @@ module Failover {
     then CopiesFromAFollower else
     if s.changing then Allowed else
     // ZAB-ELECT-9: a leader is a voter, and steps down once its supporters and followers are no quorum.
-    if !(s.role.Leads? ==> s.self in s.voters && IsQuorum(s, Backers)) then KeepsAQuorum else
+    if !(s.role.Leads? ==> s.self in s.voters && s.hasVote && IsQuorum(s, Backers)) then KeepsAQuorum else
     // ZAB-DISC-8: a new leader goes on, or steps down, once a quorum has answered and its own write has finished.
     if !(s.role.Leads? && s.stage < 3 ==> MayWait(s)) then GoesOnWithAQuorum else
     // ZAB-SYNC-9: a follower answers NEWEPOCH and NEWLEADER as soon as its write has finished.
@@ -287,7 +297,7 @@ module Failover {
   predicate IsPassing(e: Step, b: Ballot) {
     var s, t := e.before, e.after;
     && HasNoLeader(b)
-    && (|| s.stalled || s.changing || (Leaves(e) && !t.role.Elects?)
+    && (|| s.stalled || s.changing || s.gains > 0 || (Leaves(e) && !t.role.Elects?)
         || (s.role.Elects? && t.role.Leads? && Supports(b, t)))
   }
 
@@ -306,6 +316,10 @@ module Failover {
     then AnnouncesTheTruth else
     // ZAB-ELECT-4: a server sends its vote to all peers whenever it sets the alarm for repeating it.
     if !(Resend in e.armed ==> told != []) then RepeatsItsVote else
+    // ZAB-VOTE-1: a server without a vote neither votes nor acknowledges.
+    if !(t.hasVote || ((forall k | 0 <= k < |told| :: !told[k].standing.Looking?)
+                       && forall m | m in OutputTo(e, p).sent :: !m.Ack?))
+    then ClaimsNoVote else
     // ZAB-ELECT-4: a server keeps each peer's last notification.
     if !(kept == Latest(e, p)) then RemembersBallots else
     Allowed
@@ -315,14 +329,15 @@ module Failover {
 
   predicate MayLoseAVote(e: Step) {
     || e.input.Disconnected? || e.input.Started? || e.before.changing
-    || (e.input.Told? && e.input.peer in e.before.voters && !Supports(e.input.ballot, e.before))
+    || (e.input.Told? && e.input.peer in e.before.voters && !Supports(e.input.ballot, e.before)
+        && Supports(PeerOf(e.before, e.input.peer).ballot, e.before))
   }
 
   function JudgeWait(e: Step): Guard {
     var s, t := e.before, e.after;
     // ZAB-ELECT-10: a leader that steps down backs off.
     if !(s.role.Leads? && !t.role.Leads? ==> t.backsOff) then BacksOff else
-    // ZAB-ELECT-10: a server backs off until it synchronizes its followers, or has followed one leader for initLimit.
+    // ZAB-ELECT-10: a server backs off at least until it synchronizes its followers, or has followed for initLimit.
     if !(s.backsOff && !t.backsOff ==> Synchronizes(t) || (s.stage == 6 && e.input == Fired(Synchronization)))
     then KeepsBackingOff else
     // ZAB-ELECT-10: a server that backs off begins to lead only at the end of its wait.
@@ -348,21 +363,22 @@ module Failover {
     s.(peers := s.peers[input.peer := known])
   }
 
-  // A copy may not help if this follower didn't vote for the leader, or has refused although nobody is ahead.
+  // A copy may not help if this follower didn't vote for the leader, or has refused without being ahead.
   predicate Dissents(s: Server, p: nat) {
     var it := PeerOf(s, p);
-    p in s.voters && it.stage > 0 && (!Supports(it.ballot, s) || (it.refused && !IsAhead(s.recent, s.vote)))
+    && p in s.voters && it.stage > 0 && it.counts
+    && (!Supports(it.ballot, s) || (it.refused && !IsAhead(it.history, s.vote)))
   }
 
   predicate MayStepDown(s: Server, input: Input) {
     match input
     case Told(_, _) => !IsQuorum(WithNews(s, input), Backers)
-    case Disconnected(_) => !IsQuorum(WithNews(s, input), Backers) || IsRefused(s)
+    case Disconnected(_) => !IsQuorum(WithNews(s, input), AtStage(5))
     case Received(p, CEpoch(accepted, _)) => PeerOf(s, p).stage == 0 && s.stage > 0 && accepted > s.epoch
     case Received(p, AckEpoch(promised, history)) =>
       && PeerOf(s, p).stage == 2
       && if s.stage > 1 then history.epoch >= s.epoch && IsAhead(history, s.own)
-         else || (p in s.voters && (!promised || (!s.backsOff && IsAhead(history, s.own))))
+         else || (p in s.voters && PeerOf(s, p).counts && (!promised || (!s.backsOff && IsAhead(history, s.own))))
               || exists q | 0 <= q < |s.peers| :: Dissents(s, q)
     case Received(p, Copy(isLast)) => isLast && CopiesFrom(s, p)
     case Fired(alarm) => alarm == TimeoutOf(s) && !(alarm.QuorumCheck? && IsQuorum(s, Alive))
@@ -374,6 +390,12 @@ module Failover {
     e.input.Told? && IsFollower(e.before, e.input.peer) && !e.input.ballot.standing.Leading?
   }
 
+  // A candidate loses a link, or a leader steps down for another reason than that it has caught up.
+  predicate MayFail(e: Step) {
+    if e.before.role.Leads? then Leaves(e) && !(e.input.Received? && e.input.message == Copy(true))
+    else e.input.Disconnected?
+  }
+
   function JudgeTerm(e: Step): Guard {
     var s, t := e.before, e.after;
     // ZAB-BEAT-5: within a role, a server keeps its vote and never goes back a stage.
@@ -383,8 +405,13 @@ module Failover {
     if !(t.role.Follows? && !IsFollower(s, t.vote.candidate) ==> Latest(e, t.vote.candidate).standing.Leading?)
     then FollowsOnlyLeaders else
     // ZAB-ELECT-1: unless a server leads, its history changes only by what it gets after it has answered NEWEPOCH.
-    if !(s.role.Leads? || (s.stage >= 3 && e.input.Received? && IsHistory(e.input.message)) || t.own == s.own)
+    if !(s.role.Leads? || (s.stage >= 3 && e.input.Received? && IsHistory(e.input.message)) || IsLevel(t.own, s.own))
     then KeepsItsHistory else
+    // ZAB-ELECT-12: a server's failures rise only when it fails, and fall only when it has served for initLimit.
+    if !(if t.own.failures > s.own.failures then MayFail(e)
+         else t.own.failures < s.own.failures ==>
+           (s.stage == 6 || IsEstablished(s)) && e.input == Fired(Synchronization))
+    then KeepsItsRank else
     // ZAB-BEAT-3: a leader steps down only for want of a quorum, for a follower's later past, or for its own trouble.
     if !(s.role.Leads? && !t.role.Leads? ==> s.spent || s.changing || MayStepDown(s, e.input)) then LeaderStays else
     // ZAB-BEAT-2: a follower leaves only if its leader resigns, their link breaks, its time is up, or its disk hangs.
@@ -450,14 +477,14 @@ module Failover {
            t.stage == 0 && t.settling && (Wins(e) ==> Settles in e.armed))
     then AwaitsItsPeers else
     // ZAB-DISC-5: a server reports its past as it is, promises a later epoch, and imposes no history in discovery.
-    if !((forall m | m in OutputTo(e, p).sent :: IsHonest(e, m))
+    if !((forall m | m in OutputTo(e, p).sent :: IsHonest(e, m) && (IsHistory(m) ==> it.stage > 0))
          && (StageUnder(s, p) == 1 == StageUnder(t, p) ==> t.epoch == s.epoch))
     then ReportsItsPast else
     // ZAB-DISC-2: a leader's epoch is later than that of each follower that has joined before it chose.
     if !((Stays(e, Leads) ==> t.epoch >= s.epoch) && (joins && s.stage == 0 ==> t.epoch > e.input.message.accepted))
     then ChoosesALaterEpoch else
-    // ZAB-VOTE-4: a leader counts a follower that has joined with a vote, or has sent an ACK.
-    if !(it.stage > 0 && (acks || (joins && e.input.message.counts) || (was.stage > 0 && was.counts)) ==> it.counts)
+    // ZAB-VOTE-4: a leader counts exactly the followers that have joined with a vote, or have sent an ACK.
+    if !(it.stage > 0 ==> it.counts == (acks || (joins && e.input.message.counts) || (was.stage > 0 && was.counts)))
     then CountsVoters else
     // ZAB-VOTE-4: a follower that regains its vote serves, and sends an ACK.
     if !(IsFollower(s, p) && !s.hasVote && t.hasVote ==> s.stage == 6 && exists m | m in OutputTo(e, p).sent :: m.Ack?)
@@ -473,14 +500,15 @@ module Failover {
     // ZAB-DISC-7: a leader counts each promise of a follower that isn't ahead of it.
     if !(it.refused && !was.refused ==> was.stage == 2 && (promises ==> IsAhead(e.input.message.history, s.vote)))
     then CountsPromises else
-    // ZAB-DISC-10: a new leader remembers the most recent of the followers that have promised.
-    if !(Stays(e, Leads) && t.stage == 1 && !e.input.Disconnected? ==>
-           !IsAhead(s.recent, t.recent) && (promises ==> !IsAhead(e.input.message.history, t.recent)))
-    then NotesTheMostRecent else
-    // ZAB-DISC-9: a leader gives up its epoch only once a quorum has answered, and too few can still promise.
-    if !(t.copies && !s.copies && !t.changing ==> IsQuorum(t, AtStage(3)) && !IsQuorum(t, Willing))
+    // ZAB-DISC-10: a new leader remembers the history of each follower that has promised and is ahead of it.
+    if !(t.stage == 1 && it.stage == 3 ==>
+           if was.stage == 3 then IsLevel(it.history, was.history)
+           else promises && IsAhead(e.input.message.history, s.vote) ==> IsLevel(it.history, e.input.message.history))
+    then NotesHistories else
+    // ZAB-DISC-9: a leader gives up its epoch only if too few can promise, for a history that a quorum isn't ahead of.
+    if !(t.copies && !s.copies && !t.changing ==> IsQuorum(t, Covered) && !IsQuorum(t, Willing))
     then CopiesForAReason else
-    // ZAB-DISC-10: a leader that gives up its epoch asks its most recent follower for its history.
+    // ZAB-DISC-10: a leader that gives up its epoch asks that follower for its history.
     if !(CopiesFrom(t, p) && !s.copies ==> Fetch in sent) then AsksForHistory else
     // ZAB-DISC-10: a follower sends its whole history to a leader that asks for it.
     if !(StageUnder(s, p) == 3 && e.input == Received(p, Fetch) ==> Copy(true) in sent) then SendsItsHistory else
@@ -504,6 +532,8 @@ module Failover {
     then TracksItsWrites else
     // ZAB-STALL-1: a server keeps its vote, and is stalled only from an overdue write until a write finishes.
     if !((s.hasVote ==> t.hasVote) && (t.stalled ==> hangs)) then Recovers else
+    // ZAB-VOTE-4: a server has its vote as soon as that is on its disk.
+    if !(s.gains > 0 ==> t.hasVote || 0 < t.gains <= s.gains - Finished(e)) then GainsItsVote else
     // ZAB-STALL-2: a server whose disk hangs takes no new role, and at the second warning gives up one that it has.
     if !(hangs ==> t.stalled && (s.role.Elects? || (s.stalled && e.input.Overdue? && IsSpare(s)) ==> t.role.Elects?))
     then Withdraws else
@@ -556,7 +586,8 @@ module Failover {
     if !(IsFollower(s, p) && e.input == Received(p, Ping) ==> Pong in OutputTo(e, p).sent) then AnswersPings else
     // ZAB-BEAT-3: a leader counts a follower as alive from its joining or its answer until the next check.
     if !(it.stage > 0 ==> if checks then !it.alive
-                          else if was.stage == 0 || was.alive || e.input == Received(p, Pong) then it.alive
+                          else if was.stage == 0 || was.stage < 5 <= it.stage || was.alive
+                                  || e.input == Received(p, Pong) then it.alive
                           else it.alive ==> IsFrom(e.input, p))
     then NotesLife else
     Allowed
@@ -621,19 +652,20 @@ module Failover {
     reopen: nat,       // A server has a working link back in less than this.
     resend: nat, settle: nat, heartbeat: nat,
     init: nat,         // initLimit
-    sync: nat)         // syncLimit
+    sync: nat,         // syncLimit
+    transfer: nat)     // A snapshot or a history, and what waits behind it, takes up to this much longer.
 
   function Product(n: nat, x: nat): nat { if n == 0 then 0 else Product(n - 1, x) + x }
 
   // The time for one undisturbed election, with the synchronization after it.
-  function Attempt(t: Times): nat { t.reopen + t.settle + 22 * t.message + 10 * t.write }
+  function Attempt(t: Times): nat { t.reopen + t.settle + 22 * t.message + 10 * t.write + 3 * t.transfer }
 
   // The time for all attempts that a failover can need. The servers include the voters.
   function AllAttempts(t: Times, voters: nat, servers: nat): nat { Product(voters + servers + 1, 2 * Attempt(t)) }
 
   predicate AreRoomy(t: Times, patience: nat, voters: nat, servers: nat) {
     && t.message > 0 && t.write > 0 && t.reopen > 0
-    && t.reopen + 9 * t.message < t.settle
+    && t.reopen + 10 * t.message < t.settle
     && t.heartbeat + 3 * t.message < t.sync && t.resend + 5 * t.message + t.write <= t.sync
     && Attempt(t) <= t.sync <= Product(patience, t.resend)
     && AllAttempts(t, voters, servers) <= t.init

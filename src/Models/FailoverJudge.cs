@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using Reference.Zab;
 using static Reference.Models.Compiled.Failover.__default;
@@ -38,10 +37,12 @@ internal static class FailoverJudge
         return null;
     }
 
-    /// <summary>Whether the model has duties for this step. It knows no second ensemble (ZAB-RECONF-8). And a server
-    /// must refuse a history that lacks what it has applied, which happens after a quorum has lost its data.</summary>
+    /// <summary>Whether the model has duties for this step. It knows no second ensemble (ZAB-RECONF-8), and no older
+    /// release that erases failures (ZAB-ELECT-12). And a server must refuse a history that lacks what it has applied,
+    /// which happens after a quorum has lost its data.</summary>
     public static bool Judges(PeerSettings settings, NodeState s, Input input) => input switch
     {
+        Received { Message: Notification { CanVote: null } } when s.Failures > 0 => false,
         Received { Message: Notification { Members: { } theirs } } =>
             theirs.Founders.SetEquals(s.Durable.History.Members?.Founders ?? s.Durable.Founders ?? settings.Members),
         Received { Message: Trunc m } => m.To >= s.Delivered,
@@ -50,11 +51,12 @@ internal static class FailoverJudge
     };
 
     /// <summary>Whether the theorem FailoverEnds holds for these settings, if a message, a write and the reopening of
-    /// a link take less than the given milliseconds.</summary>
-    public static bool Covers(AlarmTimes alarms, int voters, int observers, int message, int write, int reopen) =>
+    /// a link take less than the given milliseconds, and a history at most <c>transfer</c> more.</summary>
+    public static bool Covers(AlarmTimes alarms, int voters, int observers, int message, int write, int reopen,
+        int transfer = 0) =>
         AreRoomy(
             new M.Times(message, write, reopen, alarms.Of(Alarm.ElectionResend), alarms.Of(Alarm.ElectionSettles),
-                alarms.Of(Alarm.Heartbeat), alarms.Of(Alarm.Discovery), alarms.Of(Alarm.LeaderSilent)),
+                alarms.Of(Alarm.Heartbeat), alarms.Of(Alarm.Discovery), alarms.Of(Alarm.LeaderSilent), transfer),
             alarms.MaxUnansweredVotes, voters, voters + observers);
 
     private static M._IInput InputOf(FailoverView view, NodeState s, Input input) => input switch
@@ -119,7 +121,7 @@ internal static class FailoverJudge
         Pong => new M.Message_Pong(),
         CEpoch m => new M.Message_CEpoch(m.AcceptedEpoch, m.HasVote),
         NewEpoch m => new M.Message_NewEpoch(m.Epoch),
-        AckEpoch m => new M.Message_AckEpoch(m.Promised, new M.Vote(m.CurrentEpoch, m.LastZxid.Value, BigInteger.Zero)),
+        AckEpoch m => new M.Message_AckEpoch(m.Promised, new M.Vote(m.CurrentEpoch, m.LastZxid.Value, 0, 0)),
         NewLeader => new M.Message_NewLeader(),
         AckNewLeader => new M.Message_AckNewLeader(),
         UpToDate => new M.Message_UpToDate(),

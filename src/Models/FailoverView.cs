@@ -35,7 +35,8 @@ internal sealed class FailoverView(Peer core, ImmutableSortedSet<NodeId> servers
     /// <summary>A server that is known only from a peer's vote gets the number after the last.</summary>
     public int NumberOf(NodeId id) => Array.IndexOf(Servers, id) is >= 0 and var number ? number : Servers.Length;
 
-    public M._IBallot BallotOf(Notification m) => new M.Ballot(Standings[(int)m.Standing], VoteOf(m.Vote));
+    public M._IBallot BallotOf(Notification m) =>
+        new M.Ballot(Standings[(int)m.Standing], VoteOf(m.Vote), m.CanVote ?? true);
 
     public M._IServer Of(NodeState s) =>
         (_last is { } last && ReferenceEquals(last.Item1, s) ? last : _last = new(s, Convert(s))).Item2;
@@ -58,7 +59,8 @@ internal sealed class FailoverView(Peer core, ImmutableSortedSet<NodeId> servers
         return count > s.Outstanding.Abandoned ? count : 0;
     }
 
-    private M.Vote VoteOf(Vote vote) => new(vote.CurrentEpoch, vote.LastZxid.Value, NumberOf(vote.Candidate));
+    private M.Vote VoteOf(Vote vote) =>
+        new(vote.CurrentEpoch, vote.LastZxid.Value, NumberOf(vote.Candidate), vote.Failures);
 
     private Dafny.ISet<BigInteger> NumbersOf(ImmutableSortedSet<NodeId> voters) =>
         (_voters is { } last && ReferenceEquals(last.Item1, voters) ? last : _voters =
@@ -67,12 +69,15 @@ internal sealed class FailoverView(Peer core, ImmutableSortedSet<NodeId> servers
     /// <summary>Whether a server that isn't a voter acts as one, because of a reconfig (ZAB-RECONF-6 and 7).</summary>
     private bool StandsIn(NodeState s, MemberConfig members) => !members.Voters.Contains(Self)
         && ((members.Former.Contains(Self) && (members.IsJoint || s.Committed < members.At || s.Leading is not null))
+            || (s.IsEstablished && members.At.Epoch == s.Epoch)
             || (s.Phase == Phase.Election
                 && s.Ballots.GetValueOrDefault(s.Vote.Candidate)?.Members?.Counts(Self) == true));
 
-    /// <summary>A leader's members are in doubt if it has yet to commit them, or has only just copied them.</summary>
+    /// <summary>A leader's members are in doubt if it has yet to commit them, or has only just copied them. A
+    /// voter's are if a peer says that a later reconfig has removed it.</summary>
     private bool IsChanging(NodeState s, MemberConfig members) =>
-        members.IsJoint || StandsIn(s, members) || s.Durable.HasVote != s.HasVote
+        members.IsJoint || StandsIn(s, members)
+        || (s.Leader is null && s.Ballots.Any(b => b.Value.Members?.At > members.At && !b.Value.Members.Counts(b.Key)))
         || (s.Leading is not null && members.At > (s.IsEstablished ? s.Committed : s.Vote.LastZxid));
 
     private M.Server Convert(NodeState s)
@@ -82,14 +87,16 @@ internal sealed class FailoverView(Peer core, ImmutableSortedSet<NodeId> servers
         return new(NumberOf(Self), NumbersOf(members.Voters), IsChanging(s, members),
             observes: !members.Voters.Contains(Self) && !StandsIn(s, members), core.Settings.MaxUnansweredVotes,
             Row(peers), s.Leading is not null ? Leads : s.Following is not null ? Follows : Elects, StageOf(s),
-            VoteOf(s.Vote), own: VoteOf(new(Self, s.Durable.CurrentEpoch, s.LastZxid)),
+            VoteOf(s.Vote), own: VoteOf(new(Self, s.Durable.CurrentEpoch, s.LastZxid) { Failures = s.Failures }),
             s.UnansweredVotes, s.Settling, s.IsBackingOff, s.HasVote, s.IsStalled,
             s.Outstanding.Writes.Count, AwaitedBy(s),
             epoch: s.Leading is { Epoch: 0 } choosing ? choosing.MaxAccepted + 1
                 : s.Leading?.Epoch ?? s.Durable.AcceptedEpoch,
             recent: VoteOf(s.Leading?.MostRecent ?? s.Vote), copies: s.Leading?.CatchUp is not null,
             spent: s.LastZxid.Epoch == s.Epoch && s.LastZxid.Counter >= core.Settings.LastCounter,
-            s.LastZxid.Value, s.Committed.Value);
+            s.LastZxid.Value, s.Committed.Value,
+            gains: s.Durable.HasVote == s.HasVote ? 0
+                : 1 + s.Outstanding.Writes.TakeWhile(w => w is not GainVote).Count());
     }
 
     private M.Peer PeerOf(NodeState s, NodeId id)
@@ -100,9 +107,11 @@ internal sealed class FailoverView(Peer core, ImmutableSortedSet<NodeId> servers
         {
             if (l.Id != id) continue;
             var refused = l is { Stage: LearnerStage.Promised, HasVote: true } && !s.Leading!.Promises.Contains(id);
-            return new(linked, ballot, steady, (int)l.Stage + 1, l.HasVote, l.WasHeardFrom, refused, l.Position.Value);
+            return new(linked, ballot, steady, (int)l.Stage + 1, l.HasVote, l.WasHeardFrom, refused, l.Position.Value,
+                VoteOf(s.Leading!.Ahead.FirstOrDefault(history => history.Candidate == id)));
         }
         var position = id == Self ? s.Leading?.Position.Value ?? 0 : 0;
-        return new(linked, ballot, steady, stage: 0, counts: false, alive: false, refused: false, position);
+        return new(linked, ballot, steady, stage: 0, counts: false, alive: false, refused: false, position,
+            M.__default.NoVote);
     }
 }

@@ -175,7 +175,8 @@ internal sealed class ZabView
             null or LearnerStage.Joined => new M.Stage_Absent(),
             LearnerStage.Asked => new M.Stage_Asked(),
             LearnerStage.Promised => new M.Stage_Answered(HistoryOf(learner.EpochEnds),
-                term.MostRecent is { } best && best.Candidate == peer ? Some<BigInteger>(best.CurrentEpoch) : NoEpoch),
+                term.Ahead.Where(v => v.Candidate == peer).Select(v => Some<BigInteger>(v.CurrentEpoch))
+                    .FirstOrDefault(NoEpoch)),
             _ => new M.Stage_SentUpTo(ZxidOf(s.LastZxid)),
         };
         var stores = learner is { HasVote: true, Stage: >= LearnerStage.Synchronized } ? Some(learner.Position)

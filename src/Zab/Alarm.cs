@@ -9,8 +9,8 @@ public enum Alarm
     ElectionResend,
 
     /// <summary>A candidate with a quorum of votes waits briefly in case a better candidate appears. This alarm ends
-    /// the wait after 200 ms or <c>tickTime</c>, whichever is shorter. After a backoff, a new leader waits as long for
-    /// its followers.</summary>
+    /// the wait after <see cref="AlarmTimes.FinalizeWait"/>. After a backoff, a new leader waits as long for its
+    /// followers.</summary>
     ElectionSettles,
 
     /// <summary>The timeout for a leader and its followers to agree on an epoch. The setting <c>initLimit</c>
@@ -18,7 +18,7 @@ public enum Alarm
     Discovery,
 
     /// <summary>This alarm fires after the time <c>initLimit</c>. By then, the followers must have copied the leader's
-    /// history. On a follower that serves, it ends a backoff.</summary>
+    /// history. On a server that serves, it ends a backoff.</summary>
     Synchronization,
 
     /// <summary>When this alarm fires, a leader pings its followers. The alarm fires after half of

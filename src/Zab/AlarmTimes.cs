@@ -1,6 +1,6 @@
 namespace Reference.Zab;
 
-/// <summary>Computes when each alarm of a server fires. The times depend on three settings in the configuration file
+/// <summary>Computes when each alarm of a server fires. The times depend on settings in the configuration file
 /// <c>zoo.cfg</c>.</summary>
 /// <param name="TickTime">The setting <c>tickTime</c>: the length of a tick in milliseconds.</param>
 /// <param name="InitLimit">The setting <c>initLimit</c>: how many ticks a follower may need to join its leader.</param>
@@ -8,6 +8,10 @@ namespace Reference.Zab;
 public readonly record struct AlarmTimes(int TickTime, int InitLimit, int SyncLimit)
 {
     private const int MaxElectionMs = 200;
+
+    /// <summary>The setting <c>finalizeWait</c>: how many milliseconds a candidate waits for a better one. Null means
+    /// 200, or <c>tickTime</c> if that is less.</summary>
+    public int? FinalizeWait { get; init; }
 
     /// <summary>The value of <see cref="PeerSettings.MaxUnansweredVotes"/> with which a server waits
     /// <c>syncLimit</c> for a silent candidate.</summary>
@@ -20,6 +24,7 @@ public readonly record struct AlarmTimes(int TickTime, int InitLimit, int SyncLi
     /// <summary>Returns the time from setting an alarm until it fires, in milliseconds.</summary>
     public long Of(Alarm alarm) => alarm switch
     {
+        Alarm.ElectionSettles when FinalizeWait is { } wait => wait,
         Alarm.ElectionResend or Alarm.ElectionSettles => Math.Min(MaxElectionMs, TickTime),
         Alarm.Discovery or Alarm.Synchronization => (long)InitLimit * TickTime,
         Alarm.Heartbeat => Math.Max(1, TickTime / 2),

@@ -72,7 +72,7 @@ public sealed partial record EnsembleHistory
             || e.HasInitialHistory(latest.Node, latest.Step.State));
 
     /// <summary>A server that reaches a quorum never votes for a candidate whose history is less recent than its
-    /// own.</summary>
+    /// own, unless that candidate has fewer failures.</summary>
     /// <remarks>The invariant compares the histories at the time of the vote.</remarks>
     [Rule("ZAB-INV-15")]
     public static readonly Invariant<EnsembleHistory> NoVoterIsAheadOfItsLeader = new("ZAB-INV-15",
@@ -126,6 +126,8 @@ public sealed partial record EnsembleHistory
 
     private static (int, Zxid) RecencyOf(Durable disk) => (disk.CurrentEpoch, disk.History.Last);
 
+    private static (int, Zxid) RecencyOf(Vote vote) => (vote.CurrentEpoch, vote.LastZxid);
+
     private static bool Has(Durable disk, Zxid zxid) => disk.History.Base >= zxid || disk.History.Contains(zxid);
 
     private static bool HasEntry(History history, Entry entry)
@@ -177,6 +179,6 @@ public sealed partial record EnsembleHistory
 
     private bool WasElected(NodeState leader) =>
         IsQuorum(leader.Durable.History.Members, WinningBallots().Keys.Append(Latest!.Value.Node))
-        && WinningBallots().All(b => !OwnVotes.TryGetValue((b.Key, b.Value.Round), out var own)
-            || (own.CurrentEpoch, own.LastZxid).CompareTo(RecencyOf(leader.Durable)) <= 0);
+        && WinningBallots().All(b => RecencyOf(b.Value.Vote).CompareTo(RecencyOf(leader.Durable)) <= 0
+            && RecencyOf(OwnVotes.GetValueOrDefault((b.Key, b.Value.Round))).CompareTo(RecencyOf(leader.Durable)) <= 0);
 }

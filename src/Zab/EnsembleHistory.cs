@@ -59,8 +59,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
     [NotInFingerprint("it is the same in every state of a run")]
     internal bool HasRounds { get; init; }
 
-    /// <summary>The least recent history with which each server has voted for another in each round. It is a blank vote
-    /// if the server had no links to a quorum, because it may then vote for any candidate.</summary>
+    /// <summary>The history that a server had when it last voted for a less recent candidate, although it reached a
+    /// quorum and had no more failures. A correct run has no such vote.</summary>
     public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> OwnVotes { get; init; } =
         ImmutableSortedDictionary<(NodeId Node, int Round), Vote>.Empty;
 
@@ -97,14 +97,14 @@ public sealed partial record EnsembleHistory : IFingerprinted
 
     private EnsembleHistory WithOwnVote(NodeId node, NodeState state)
     {
-        var reached = state.Connected.Where(p => state.Ballots.GetValueOrDefault(p)?.Standing != Standing.Joining);
-        var own = HasRounds || IsQuorum(state.Durable.History.Members, reached.Append(node))
-            ? new Vote(node, state.Durable.CurrentEpoch, state.LastZxid)
-            : Vote.Blank(node);
-        return OwnVotes.TryGetValue((node, state.Round), out var earlier)
-            && (earlier.CurrentEpoch, earlier.LastZxid).CompareTo((own.CurrentEpoch, own.LastZxid)) <= 0
-            ? this
-            : this with { OwnVotes = OwnVotes.SetItem((node, state.Round), own) };
+        var own = new Vote(node, state.Durable.CurrentEpoch, state.LastZxid);
+        var reached = state.Ballots.Where(b => b.Value is { Standing: not Standing.Joining, CanVote: not false }
+            && b.Value.Members?.Counts(b.Key) != false).Select(b => b.Key);
+        var couldWin = state.Failures <= state.Vote.Failures
+            && (HasRounds || IsQuorum(state.Durable.History.Members, reached.Append(node)));
+        return couldWin && RecencyOf(own).CompareTo(RecencyOf(state.Vote)) > 0
+            ? this with { OwnVotes = OwnVotes.SetItem((node, state.Round), own) }
+            : this;
     }
 
     private bool IsQuorum(MemberConfig? changed, IEnumerable<NodeId> servers) =>

@@ -14,6 +14,10 @@ public sealed partial record Notification(Vote Vote, int Round, Standing Standin
     /// yet.</summary>
     public bool HasAcceptedEpoch { get; init; }
 
+    /// <summary>Whether a candidate can count on the sender, even if it follows a leader for now. Null from a release
+    /// that knows neither this nor <see cref="Vote.Failures"/>.</summary>
+    public bool? CanVote { get; init; }
+
     /// <summary>The sender's current configuration, or null if the sender doesn't support reconfig.</summary>
     public MemberConfig? Members { get; init; }
 

@@ -132,7 +132,7 @@ public partial class Peer
             if (learner.Stage == LearnerStage.Serving) sends.Add(new Send(learner.Id, commit));
         }
 
-        return new Step(s with { Committed = point }, sends.DrainToImmutable()).Then(DeliverCommitted);
+        return new Step(s with { Committed = point, Dropouts = [] }, sends.DrainToImmutable()).Then(DeliverCommitted);
     }
 
     /// <summary>A follower receives COMMIT, and passes the committed transactions to the ZooKeeper service, which

@@ -8,27 +8,35 @@ namespace Reference.Zab;
 public partial class Peer
 {
     /// <summary>Everybody waits for a copy, so it is the last resort: the leader has backed off and has won all the
-    /// same, and the follower that is ahead has voted for it.</summary>
+    /// same, and either the follower that is ahead has voted for it, or the leader has failures.</summary>
     [Rule("ZAB-DISC-10")]
     protected virtual bool MayCatchUpWith(NodeState s, NodeId follower) =>
-        s.IsBackingOff && Supporters(s).Contains(follower);
+        s.IsBackingOff && (Supporters(s).Contains(follower) || s.Failures > 0);
 
-    /// <summary>Notes a follower that is ahead of its leader, if it is ahead of the other followers too.</summary>
     [Rule("ZAB-DISC-10")]
-    private static Leading WithFollowerAhead(Leading term, NodeId follower, AckEpoch m) =>
-        term.MostRecent is { } best && (best.CurrentEpoch, best.LastZxid).CompareTo((m.CurrentEpoch, m.LastZxid)) >= 0
-            ? term
-            : term with { MostRecent = new(follower, m.CurrentEpoch, m.LastZxid) };
+    private static Leading WithFollowerAhead(Leading term, NodeId follower, AckEpoch m) => term with
+    {
+        Ahead = [.. term.Ahead.Add(new(follower, m.CurrentEpoch, m.LastZxid)).OrderByDescending(Recency)],
+    };
 
-    /// <summary>A leader whose epoch can't begin asks for the most recent history, by describing its own.</summary>
+    /// <summary>A leader whose epoch can't begin asks for a more recent history, by describing its own. After each
+    /// failure it asks the next follower whose history would do, because the last one may be unable to send.</summary>
     [Rule("ZAB-DISC-9"), Rule("ZAB-DISC-10")]
     protected virtual Step GiveUpEpoch(NodeState s)
     {
-        if (s.Leading!.MostRecent is not { Candidate: var source })
-            return Leave(s, "a quorum answered NEWEPOCH, but too few servers promised the epoch");
-        return new(s with { Leading = s.Leading with { CatchUp = FollowerStage.Awaiting } },
-            [new Send(source, AckEpochOf(s, promised: false))]);
+        var sources = s.Leading!.Ahead.Where(history => IsRecentEnough(s, history)).ToList();
+        if (sources is []) return Leave(s, "a quorum answered NEWEPOCH, but too few servers promised the epoch");
+        var source = sources[s.Failures % sources.Count];
+        return new(s with { Leading = s.Leading with { MostRecent = source, CatchUp = FollowerStage.Awaiting } },
+            [new Send(source.Candidate, AckEpochOf(s, promised: false))]);
     }
+
+    /// <summary>Returns whether a quorum has answered NEWEPOCH without being ahead of this history.</summary>
+    private bool IsRecentEnough(NodeState s, Vote history) => IsQuorum(s, Voters(s.Leading!)
+        .Where(l => l.Stage == LearnerStage.Promised).Select(l => l.Id).Append(Self)
+        .Except(s.Leading!.Ahead.TakeWhile(other => Recency(other) != Recency(history)).Select(v => v.Candidate)));
+
+    private static (int, Zxid) Recency(Vote history) => (history.CurrentEpoch, history.LastZxid);
 
     /// <summary>A follower sends its history to a leader that asks for it. NEWLEADER names its current epoch.</summary>
     [Rule("ZAB-DISC-10")]
@@ -54,8 +62,9 @@ public partial class Peer
                 Install(begun with { Committed = m.Zxid, Delivered = m.Zxid }, m).Then(new Restore(m.Zxid, m.Content)),
             (FollowerStage.Receiving, Propose m) when s.LastZxid.IsFollowedBy(m.Zxid) =>
                 Write(s, new Append(m.Zxid, m.Txn)),
+            // Clear the backoff, so that Leave begins a new one and counts no failure.
             (FollowerStage.Receiving, NewLeader) when s.LastZxid == source.LastZxid =>
-                Write(s, new EnterEpoch(source.CurrentEpoch))
+                Write(s with { IsBackingOff = false }, new EnterEpoch(source.CurrentEpoch))
                     .Then(n => Leave(n, "the leader has copied a more recent history, and needs a new epoch")),
             _ => Leave(s, "the follower's history doesn't fit the leader's"),
         };

@@ -155,12 +155,14 @@ public partial class Peer
     /// and the connected voters that haven't answered yet. If the total is less than a quorum, the result is
     /// true.</summary>
     /// <remarks>A follower promises an epoch only once. If its link breaks before the promise arrives, the follower
-    /// comes back and answers without a promise.</remarks>
+    /// comes back and answers without a promise. A leader with failures waits for all answers, because the slowest
+    /// follower may be the only one that can send its history.</remarks>
     [Rule("ZAB-DISC-9")]
     protected virtual bool IsEpochRejected(NodeState s)
     {
         var answered = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Promised).Select(l => l.Id);
         var awaited = Voters(s.Leading!).Where(l => l.Stage != LearnerStage.Promised).Select(l => l.Id);
+        if (s.Failures > 0 && awaited.Any(MembersOf(s).Counts)) return false;
         return IsQuorum(s, [Self, .. answered]) && !IsQuorum(s, [.. s.Leading!.Promises, .. awaited]);
     }
 

@@ -14,22 +14,36 @@ public partial class Peer
 
     /// <summary>Returns this server's vote for itself.</summary>
     [Rule("ZAB-ELECT-1")]
-    protected virtual Vote OwnVote(NodeState s) => new(Self, RecencyOf(s).CurrentEpoch, RecencyOf(s).LastZxid);
+    protected virtual Vote OwnVote(NodeState s) =>
+        new(Self, RecencyOf(s).CurrentEpoch, RecencyOf(s).LastZxid) { Failures = s.Failures };
 
-    /// <summary>Returns whether the first vote is better than the second vote. The greater epoch decides. If the epochs
-    /// are equal, the greater zxid decides, and then the greater server id.</summary>
+    /// <summary>Returns whether the first vote is better than the second vote. Fewer failures decide, then the
+    /// greater epoch, then the greater zxid, and then the greater server id.</summary>
     [Rule("ZAB-ELECT-2")]
     protected virtual bool IsBetter(Vote vote, Vote other) =>
-        (vote.CurrentEpoch, vote.LastZxid, vote.Candidate)
-            .CompareTo((other.CurrentEpoch, other.LastZxid, other.Candidate)) > 0;
+        (-vote.Failures, vote.CurrentEpoch, vote.LastZxid, vote.Candidate)
+            .CompareTo((-other.Failures, other.CurrentEpoch, other.LastZxid, other.Candidate)) > 0;
+
+    private bool IsBetterByHistory(Vote vote, Vote other) => IsBetter(vote with { Failures = other.Failures }, other);
 
     /// <summary>Returns whether a server is a candidate. This server is one if it has links to a quorum of servers that
     /// can vote. A peer is one if it votes for itself.</summary>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) => candidate == Self
-        ? IsQuorum(s, s.Connected.Where(peer => !IsJoining(s, peer) || VotesIfAsked(s, peer)).Append(Self))
+        ? IsQuorum(s, s.Connected.Where(peer => CanCountOn(s, peer)).Append(Self))
         : s.Ballots.GetValueOrDefault(candidate) is { Standing: Standing.Looking, Vote.IsBlank: false } ballot
             && ballot.Vote.Candidate == candidate;
+
+    /// <summary>Returns whether a peer would vote for this server if it were the best candidate.</summary>
+    [Rule("ZAB-ELECT-7")]
+    private bool CanCountOn(NodeState s, NodeId peer) => s.Ballots.GetValueOrDefault(peer) switch
+    {
+        null => !s.Dropouts.Contains(peer),
+        { CanVote: false } => false,
+        { Standing: Standing.Joining } => VotesIfAsked(s, peer),
+        { Standing: Standing.Following, Members: { } theirs } => theirs.Counts(peer) || theirs.At <= MembersOf(s).At,
+        _ => true,
+    };
 
     internal bool CanWin(NodeState s) => HasVote(s) && MayVoteFor(s, Self);
 
@@ -38,14 +52,14 @@ public partial class Peer
     private protected virtual Vote ChooseVote(NodeState s)
     {
         if (!HasVote(s) || s.IsStalled) return OwnVote(s);
-        var best = MayLead(s) && !MayVoteFor(s, Self) ? Vote.Blank(Self) : OwnVote(s);
+        var best = MayLead(s) && MayVoteFor(s, Self) ? OwnVote(s) : Vote.Blank(Self);
         foreach (var (peer, ballot) in s.Ballots)
         {
             if (MayVoteFor(s, peer) && IsAskedToVote(s, ballot) && (best.IsBlank || IsBetter(ballot.Vote, best)))
                 best = ballot.Vote;
         }
 
-        return best;
+        return best.IsBlank && !MayLead(s) ? OwnVote(s) : best;
     }
 
     /// <summary>Begins an election. The server sends its vote to every connected server.</summary>
@@ -55,7 +69,7 @@ public partial class Peer
 
     private protected Step Cast(NodeState s, Vote vote)
     {
-        var voting = WithoutWait(s) with { Vote = vote, UnansweredVotes = 0 };
+        var voting = WithoutWait(s) with { Vote = vote, UnansweredVotes = 0, Dropouts = [] };
         return new(voting, NotifyAll(voting));
     }
 
@@ -72,10 +86,12 @@ public partial class Peer
         return RepeatLeader(s, from, m) with { State = informed };
     }
 
+    /// <remarks>An older release ignores failures. If this server kept them, each could vote for the other.</remarks>
     private protected static NodeState WithBallot(NodeState s, NodeId from, Notification m) => s with
     {
         Ballots = s.Ballots.SetItem(from, m),
         UnansweredVotes = from == s.Vote.Candidate ? 0 : s.UnansweredVotes,
+        Failures = m.CanVote is null ? 0 : s.Failures,
     };
 
     /// <summary>Runs whenever a server without a leader has learned something. The server joins a leader if it knows
@@ -113,9 +129,10 @@ public partial class Peer
             Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
             Following = new(FollowerStage.Asking, 0, Zxid.Zero),
             UnansweredVotes = 0,
+            ResentVotes = 0,
+            Dropouts = [],
         };
-        var others = following with { Connected = s.Connected.Remove(s.Vote.Candidate) };
-        return SendCEpoch(following).Then([.. NotifyAll(others), new SetAlarm(Alarm.Discovery)]);
+        return SendCEpoch(following).Then([.. NotifyAll(following), new SetAlarm(Alarm.Discovery)]);
     }
 
     /// <summary>During an election, a server regularly repeats its vote, which shows that it is alive.</summary>
@@ -128,7 +145,11 @@ public partial class Peer
             return new Step(s, [new Disconnect(s.Vote.Candidate, "the candidate has been silent for syncLimit"), again])
                 .Then(n => OnDisconnected(n, s.Vote.Candidate));
 
-        var counted = s.Vote.Candidate != Self ? s with { UnansweredVotes = s.UnansweredVotes + 1 } : s;
+        var counted = s with
+        {
+            UnansweredVotes = s.UnansweredVotes + (s.Vote.Candidate == Self ? 0 : 1),
+            ResentVotes = Math.Min(s.ResentVotes + 1, settings.MaxUnansweredVotes),
+        };
         return new(counted, [.. NotifyAll(s), again]);
     }
 
@@ -144,6 +165,7 @@ public partial class Peer
         new(s.Vote, s.Round, Abstains(s) ? Standing.Joining : s.Standing)
         {
             HasAcceptedEpoch = s.Durable.HasPast,
+            CanVote = HasVote(s) && s is not { IsStalled: true, Phase: Phase.Election },
             Members = MembersOf(s),
         };
 
@@ -154,9 +176,10 @@ public partial class Peer
     private protected static bool IsJoining(NodeState s, NodeId peer) =>
         s.Ballots.TryGetValue(peer, out var ballot) && ballot.Standing == Standing.Joining;
 
+    /// <summary>A follower's leader needs no notification, because CEPOCH and ACK say the same.</summary>
     private ImmutableArray<Effect> NotifyAll(NodeState s)
     {
         var notification = BallotOf(s);
-        return [.. s.Connected.Select(peer => new Send(peer, notification))];
+        return [.. s.Connected.Where(peer => !IsLeader(s, peer)).Select(peer => new Send(peer, notification))];
     }
 }

@@ -14,7 +14,7 @@ public partial class Peer
         if (peer == Self) return Ignore(s, "a server needs no link to itself");
         if (s.Connected.Contains(peer)) return OnDisconnected(s, peer).Then(n => OnConnected(n, peer));
         var linked = s with { Connected = s.Connected.Add(peer) };
-        return s.Phase == Phase.Election && ChooseVote(linked) != s.Vote
+        return s is { Phase: Phase.Election, IsStalled: false } && ChooseVote(linked) != s.Vote
             ? Decide(linked)
             : new(linked, [new Send(peer, BallotOf(s))]);
     }
@@ -27,16 +27,15 @@ public partial class Peer
     protected virtual Step OnDisconnected(NodeState s, NodeId peer)
     {
         if (!s.Connected.Contains(peer)) return Ignore(s, "the link is already closed");
-        var without = s with { Connected = s.Connected.Remove(peer), Ballots = s.Ballots.Remove(peer) };
-        if (IsLeader(s, peer)) return Leave(without, "the link to the leader broke");
-        if (s.Leading is not null)
+        var without = WithDropout(s, peer) with
         {
-            var learners = s.Leading.Learners.RemoveAll(l => l.Id == peer);
-            var isGone = s.Leading.MostRecent?.Candidate == peer;
-            var term = s.Leading with { Learners = learners, MostRecent = isGone ? null : s.Leading.MostRecent };
-            return OnLeaderLosesLink(without with { Leading = term });
-        }
-        return s.Phase == Phase.Election ? Decide(without) : new(without, []);
+            Connected = s.Connected.Remove(peer),
+            Ballots = s.Ballots.Remove(peer),
+        };
+        if (IsLeader(s, peer)) return Leave(without, "the link to the leader broke");
+        if (s.Leading is not null) return OnLeaderLosesLink(without with { Leading = s.Leading.Without(peer) });
+        if (s.Following is not null) return new(without, []);
+        return Decide(IsCandidate(s) && HasLostTooMany(without) ? AfterFailure(without) : without);
     }
 
     /// <summary>Handles a message from another server. Unless this server ignores the message, it also notes that the
@@ -107,14 +106,13 @@ public partial class Peer
     {
         IEnumerable<NodeId> links = s.Leading is { } term ? term.Learners.Select(l => l.Id) : [s.Vote.Candidate];
         var closed = links.Where(s.Connected.Contains).ToImmutableArray();
-        var without = AbandonWrites(s) with
+        var without = AbandonWrites(BacksOffAfter(s) ? AfterFailure(s) : s) with
         {
             Phase = Phases.After(s.Phase, Trigger.LeaderLost),
             Following = null,
             Leading = null,
             Connected = s.Connected.Except(closed),
             Ballots = s.Ballots.RemoveRange(closed),
-            IsBackingOff = s.IsBackingOff || BacksOffAfter(s),
         };
         var effects = closed.Select(link => (Effect)new Disconnect(link, why));
         if (s.Phase == Phase.Broadcast) effects = effects.Prepend(new Depose(why));

@@ -90,12 +90,14 @@ public partial class Peer
         && (members.Counts(Self) || (members.Former.Contains(Self) && s.Committed < members.At));
 
     /// <summary>A server that isn't a voter in its own configuration still votes if the sender's configuration makes it
-    /// one. It may simply not have received that reconfig yet.</summary>
+    /// one, and the sender is more recent. It may simply not have received that reconfig yet.</summary>
     [Rule("ZAB-RECONF-7")]
-    protected virtual bool IsAskedToVote(NodeState s, Notification m) => MayLead(s) || m.Members?.Counts(Self) == true;
+    protected virtual bool IsAskedToVote(NodeState s, Notification m) =>
+        MayLead(s) || (m.Members?.Counts(Self) == true && IsBetterByHistory(m.Vote, OwnVote(s)));
 
     [Rule("ZAB-RECONF-7")]
-    private static bool VotesIfAsked(NodeState s, NodeId peer) => s.Ballots[peer].Members?.Counts(peer) == false;
+    private bool VotesIfAsked(NodeState s, NodeId peer) =>
+        s.Ballots[peer].Members?.Counts(peer) == false && IsBetterByHistory(OwnVote(s), s.Ballots[peer].Vote);
 
     /// <summary>Returns whether this server must earn its right to vote before it serves clients. Then an operator who
     /// sees a new server serve clients knows that a reconfig can make it a voter.</summary>

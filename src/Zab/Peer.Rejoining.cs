@@ -62,15 +62,15 @@ public partial class Peer
     protected virtual Step RegainVote(NodeState s) =>
         s.Committed > s.Following!.Target && !this.NeedsNoVote(s, Self) ? Write(s, new GainVote()) : new(s, []);
 
-    /// <summary>Called when a server has recorded on disk that it is now a voter. If the server is in an election, it
-    /// sends its vote. If it is following a leader, it acknowledges the transactions that it has stored.</summary>
+    /// <summary>Called when a server has recorded on disk that it is now a voter. It tells its peers, and if it
+    /// is following a leader, it acknowledges the transactions that it has stored.</summary>
     [Rule("ZAB-VOTE-4")]
     private Step OnVoteGained(NodeState s)
     {
         var voter = s with { HasVote = true };
         if (s.Phase == Phase.Election) return StartRound(voter, s.Round);
         if (s.Following is not { Stage: FollowerStage.Serving }) return new(voter, []);
-        var step = AnswerPropose(voter, LastSyncedZxid(voter));
+        var step = AnswerPropose(voter, LastSyncedZxid(voter)).Then([.. NotifyAll(voter)]);
         return AwaitsVoteToServe(s) ? step.Then(new Activate(s.Epoch, s.Vote.Candidate)) : step;
     }
 

@@ -13,7 +13,7 @@ public partial class Peer
     [Rule("ZAB-ELECT-3")]
     protected virtual Step EchoRound(NodeState s, Notification m, Notification? earlier)
     {
-        var round = m.Vote.Candidate == Self && IsBetter(m.Vote, OwnVote(s)) ? m.Round + 1 : m.Round;
+        var round = m.Vote.Candidate == Self && IsBetterByHistory(m.Vote, OwnVote(s)) ? m.Round + 1 : m.Round;
         if (s.Standing != Standing.Looking || m.Standing != Standing.Looking) return new(s, []);
         var later = s with { Round = Math.Max(round, s.Round) };
         return new(later, round > s.Round || m.Round > earlier?.Round ? NotifyAll(later) : []);

@@ -13,8 +13,7 @@ public partial class Peer
         var settled = s with
         {
             Phase = Phases.After(s.Phase, Trigger.EpochPromised),
-            Leading = s.Leading with { Initial = s.LastZxid, MostRecent = null },
-            IsBackingOff = false,
+            Leading = s.Leading with { Initial = s.LastZxid, Ahead = [] },
         };
         var step = Write(settled, new EnterEpoch(s.Leading.Epoch)).Then(new SetAlarm(Alarm.Synchronization));
         foreach (var learner in s.Leading.Learners)
@@ -176,6 +175,7 @@ public partial class Peer
         {
             Phase = Phases.After(s.Phase, Trigger.QuorumSynchronized),
             Committed = s.Leading.Initial,
+            Dropouts = [],
         };
         return DeliverCommitted(established)
             .Then(SendUpToDate)

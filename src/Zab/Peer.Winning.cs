@@ -48,6 +48,8 @@ public partial class Peer
             Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
             Leading = new(0, s.Durable.AcceptedEpoch, [], [], [], Zxid.Zero, Zxid.Zero),
             Settling = s.IsBackingOff,
+            ResentVotes = 0,
+            Dropouts = [],
         };
         var step = new Step(leading, [.. NotifyAll(leading), new SetAlarm(Alarm.Discovery)]);
         return (leading.Settling ? step.Then(new SetAlarm(Alarm.ElectionSettles)) : step).Then(ChooseEpoch);
@@ -57,15 +59,6 @@ public partial class Peer
     /// Otherwise a late one with a later epoch could make it step down again.</summary>
     [Rule("ZAB-ELECT-10")]
     private static bool AwaitsPeers(NodeState s) => s.Settling && s.Connected.Any(peer => LearnerOf(s, peer) is null);
-
-    /// <summary>Returns whether a server that stops leading or following backs off.</summary>
-    [Rule("ZAB-ELECT-10")]
-    protected virtual bool BacksOffAfter(NodeState s) => s.Leading is not null;
-
-    /// <summary>Once a server has followed one leader for <c>initLimit</c>, it may win quickly again.</summary>
-    [Rule("ZAB-ELECT-10")]
-    protected virtual Step OnBackoffEnds(NodeState s) =>
-        s.IsBackingOff ? new(s with { IsBackingOff = false }, []) : Ignore(s, "this server isn't backing off");
 
     /// <summary>Returns whether a quorum supports this leader. The leader's supporters are its followers and the
     /// servers that still vote for it.</summary>
@@ -79,6 +72,7 @@ public partial class Peer
     protected virtual Step OnLeaderLosesLink(NodeState s)
     {
         if (!IsSupported(s)) return Leave(s, "no quorum supports the leader");
+        if (HasLostTooMany(s)) return Leave(s, "too many followers have dropped out since the last commit");
         if (s.Epoch == 0) return ChooseEpoch(s);
         if (s.Leading!.CatchUp is not null)
             return s.Leading.MostRecent is null ? Leave(s, "the most recent follower has left") : new(s, []);

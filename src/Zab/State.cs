@@ -60,6 +60,10 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>How many times this server has resent its vote since it last heard from its candidate.</summary>
     public int UnansweredVotes { get; init; }
 
+    /// <summary>How many times this server has resent a vote in this election, up to the count for <c>syncLimit</c>.
+    /// </summary>
+    public int ResentVotes { get; init; }
+
     /// <summary>Whether the disk has finished no write for <c>syncLimit</c>. The next finished write clears this
     /// flag.</summary>
     public bool IsStalled { get; init; }
@@ -68,9 +72,16 @@ public sealed partial record NodeState : IFingerprinted
     /// won't do so again. A write that finishes in the broadcast phase clears the flag.</summary>
     public bool HasGivenWay { get; init; }
 
-    /// <summary>Whether this server has stepped down as leader, and has neither begun an epoch nor followed another
-    /// leader for <c>initLimit</c> since. Its next win then takes longer.</summary>
+    /// <summary>Whether this server has failed as a candidate or stepped down as leader, and hasn't led or followed
+    /// for <c>initLimit</c> since. Its next win then takes longer.</summary>
     public bool IsBackingOff { get; init; }
+
+    /// <summary>How often this server has failed again during its backoff. Elections prefer fewer failures.</summary>
+    public int Failures { get; init; }
+
+    /// <summary>The peers whose links have broken while this server has waited for the same quorum: of votes as a
+    /// candidate, or for its next commit as a leader.</summary>
+    public ImmutableSortedSet<NodeId> Dropouts { get; init; } = [];
 
     /// <summary>The peers that don't support reconfig, according to their last election notification.</summary>
     public ImmutableSortedSet<NodeId> FixedPeers { get; init; } = [];
@@ -197,9 +208,20 @@ public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Positio
 public sealed partial record Leading(int Epoch, int MaxAccepted, ImmutableArray<Learner> Learners,
     ImmutableArray<NodeId> Promises, ImmutableArray<NodeId> Acks, Zxid Initial, Zxid Position) : IFingerprinted
 {
-    /// <summary>During discovery, the follower with the most recent history, if it is ahead of the leader.</summary>
+    /// <summary>During discovery, the followers that are ahead of the leader, the most recent first.</summary>
+    public ImmutableArray<Vote> Ahead { get; init; } = [];
+
+    /// <summary>The follower whose history the leader copies. It is the most recent one, unless the leader has
+    /// <see cref="NodeState.Failures"/>.</summary>
     public Vote? MostRecent { get; init; }
 
     /// <summary>The leader's progress in copying that history, or null unless it has asked for it.</summary>
     public FollowerStage? CatchUp { get; init; }
+
+    internal Leading Without(NodeId follower) => this with
+    {
+        Learners = Learners.RemoveAll(learner => learner.Id == follower),
+        Ahead = Ahead.RemoveAll(history => history.Candidate == follower),
+        MostRecent = MostRecent?.Candidate == follower ? null : MostRecent,
+    };
 }

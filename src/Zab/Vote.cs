@@ -7,6 +7,9 @@ namespace Reference.Zab;
 /// <param name="LastZxid">The last zxid of the candidate's history.</param>
 public readonly partial record struct Vote(NodeId Candidate, int CurrentEpoch, Zxid LastZxid) : IFingerprinted
 {
+    /// <summary>The candidate's <see cref="NodeState.Failures"/>.</summary>
+    public int Failures { get; init; }
+
     /// <summary>Whether this is a vote for nobody, of a server that reaches neither a quorum nor a candidate.</summary>
     public bool IsBlank => CurrentEpoch < 0;
 
@@ -15,7 +18,8 @@ public readonly partial record struct Vote(NodeId Candidate, int CurrentEpoch, Z
 
     /// <summary>Formats the vote as text. For example, <c>2 (1, 1.3)</c> is a vote for server 2, whose current epoch is
     /// 1 and whose last zxid is 1.3.</summary>
-    public override string ToString() => IsBlank ? "nobody" : $"{Candidate} ({CurrentEpoch}, {LastZxid})";
+    public override string ToString() =>
+        IsBlank ? "nobody" : $"{Candidate} ({CurrentEpoch}, {LastZxid}{(Failures > 0 ? $", failed {Failures}" : "")})";
 }
 
 /// <summary>The role that a server reports to other servers.</summary>

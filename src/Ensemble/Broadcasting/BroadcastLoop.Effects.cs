@@ -9,10 +9,6 @@ namespace Reference.Ensemble.Broadcasting;
 /// disk.</summary>
 internal sealed partial class BroadcastLoop
 {
-    /// <summary>The number of transactions that a server keeps in memory after taking a snapshot. They let a briefly
-    /// disconnected follower catch up without receiving the whole snapshot.</summary>
-    private const int RetainedTransactions = 1000;
-
     private readonly EffectOrder _order = new(manyEffects: 1000);
     private readonly SnapshotSchedule _snapshots;
     private bool _isTakingSnapshot, _isActive;

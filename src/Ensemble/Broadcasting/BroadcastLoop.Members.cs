@@ -51,7 +51,7 @@ internal sealed partial class BroadcastLoop
     {
         var zab = new PeerSettings(new(settings.MyId), [.. settings.Servers.Keys.Select(id => new NodeId(id))])
         {
-            RetainedTransactions = RetainedTransactions,
+            RetainedTransactions = settings.RetainedTransactions,
             MaxUnansweredVotes = settings.Alarms.MaxUnansweredVotes,
             Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
         };

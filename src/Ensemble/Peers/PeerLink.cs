@@ -193,10 +193,12 @@ public sealed class PeerLink(
 
     /// <summary>
     /// Sends heartbeats, and closes the link if nothing arrives in time. The timeout runs only while our event loop
-    /// responds, because a long step may block the thread that reads the link.
+    /// responds, because a long step may block the thread that reads the link. But a loop that hangs for
+    /// <c>initLimit</c> loses its links, or else the peers would count on its vote for ever.
     /// </summary>
-    [Rule("ZAB-LINK-2")]
-    internal async Task WatchAsync(IClock clock, long limitMs, Func<Task> pingLoop, CancellationToken ended)
+    [Rule("ZAB-LINK-2"), Rule("ZAB-LINK-5")]
+    internal async Task WatchAsync(IClock clock, long limitMs, Func<Task> pingLoop, Func<bool> loopHangs,
+        CancellationToken ended)
     {
         for (var silent = 0; silent < ChecksPerLimit;)
         {
@@ -204,7 +206,14 @@ public sealed class PeerLink(
             SendBeatIfDue();
             _isReportDue = true;
             if (_hasReceived) (_hasReceived, silent) = (false, 0);
-            else if (_ping.IsCompleted) (_ping, silent) = (PingAsync(), silent + 1);
+            else if (_ping.IsCompleted) silent++;
+            if (loopHangs())
+            {
+                logger.LogWarning("link to server {Peer} closed: the event loop has hung for initLimit", Peer);
+                Close("this server's event loop has hung for initLimit");
+                return;
+            }
+            if (_ping.IsCompleted) _ping = PingAsync();
         }
         Close($"nothing has arrived for {limitMs} ms (syncLimit)");
 

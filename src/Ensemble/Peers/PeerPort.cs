@@ -33,6 +33,9 @@ public sealed partial class PeerPort : IDisposable
     private readonly HashSet<string> _reported = [];
     private long _forgetMs;
 
+    /// <summary>When the event loop got the oldest ping that it hasn't answered.</summary>
+    private long _pingedMs = long.MaxValue;
+
     /// <param name="settings">The settings, with the addresses of all members.</param>
     /// <param name="network">The network that connects the servers.</param>
     /// <param name="clock">The clock for pauses and timeouts.</param>
@@ -179,12 +182,22 @@ public sealed partial class PeerPort : IDisposable
     {
         using var ended = new CancellationTokenSource();
         var watching = link.Version < Hello.WithBeats ? Task.CompletedTask
-            : link.WatchAsync(_clock, _settings.Alarms.Of(Alarm.LeaderSilent), PingLoop, ended.Token);
+            : link.WatchAsync(_clock, _settings.Alarms.Of(Alarm.LeaderSilent), TimeLoopAsync, LoopHangs, ended.Token);
         _opened(link);
         await link.RunAsync().ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);
         await watching.ConfigureAwait(false);
     }
+
+    private async Task TimeLoopAsync()
+    {
+        Interlocked.CompareExchange(ref _pingedMs, _clock.NowMs, long.MaxValue);
+        await PingLoop().ConfigureAwait(false);
+        Volatile.Write(ref _pingedMs, long.MaxValue);
+    }
+
+    private bool LoopHangs() => Volatile.Read(ref _pingedMs)
+        <= _clock.NowMs - (long)Math.Max(_settings.InitLimit, _settings.SyncLimit) * _settings.TickTime;
 
     private async Task<IConnection> ConnectAsync(string host, int port)
     {
@@ -304,8 +317,10 @@ public sealed partial class PeerPort : IDisposable
             Origin = OwnOrigin() is null ? null : hello.Origin,
         };
 
+    [Rule("ZAB-LINK-5")]
     private async Task SendHelloAsync(IConnection connection, NodeId to)
     {
+        if (LoopHangs()) throw new IOException("this server's event loop hangs");
         IOException? broken = null;
         var writer = new FrameWriter(connection, e => broken = e);
         writer.Begin();

@@ -48,11 +48,18 @@ public sealed record EnsembleSettings
 
     /// <summary>ZAB's timeouts, which are computed from <see cref="TickTime"/>, <see cref="InitLimit"/> and
     /// <see cref="SyncLimit"/>.</summary>
-    public AlarmTimes Alarms => new(TickTime, InitLimit, SyncLimit);
+    public AlarmTimes Alarms => new(TickTime, InitLimit, SyncLimit) { FinalizeWait = FinalizeWait };
+
+    /// <inheritdoc cref="AlarmTimes.FinalizeWait"/>
+    internal int? FinalizeWait { get; init; }
 
     /// <summary>The approximate number of transactions after which the server writes a new snapshot. Unless it is set,
     /// a server with more than 64 MiB of data waits longer, in proportion to its data.</summary>
     public int SnapCount { get => GivenSnapCount ?? DefaultSnapCount; init => GivenSnapCount = value; }
+
+    /// <summary>The number of transactions that a server keeps in memory after taking a snapshot. They let a briefly
+    /// disconnected follower catch up without receiving the whole snapshot.</summary>
+    internal int RetainedTransactions { get; init; } = 1000;
 
     internal const int DefaultSnapCount = 100_000;
 

@@ -16,6 +16,7 @@ internal static class ZooCfg
     /// <summary>Reads all settings, and reports each fault to <paramref name="p"/>.</summary>
     public static EnsembleSettings Read(Properties p, int? id)
     {
+        var initLimit = p.Int("initLimit", 10, 1);
         var tick = p.Int("tickTime", DefaultTickMs, 1, int.MaxValue / 20);  // A session may last 20 ticks.
         p.Required("dataDir", "the folder where this server keeps its log and snapshots");
         var (dataDir, logDir) = (p.Folder("dataDir"), p.Folder("dataLogDir"));
@@ -47,8 +48,11 @@ internal static class ZooCfg
             QuorumListenOnAllIPs = p.Bool("quorumListenOnAllIPs", false),
             StandaloneEnabled = p.Bool("standaloneEnabled", true),
             TickTime = tick,
-            InitLimit = p.Int("initLimit", 10, 1),
+            InitLimit = initLimit,
             SyncLimit = p.Int("syncLimit", 5, 1, int.MaxValue / tick),
+            FinalizeWait = p.Find("finalizeWait") is null or "-1"
+                ? null
+                : p.Int("finalizeWait", 1, 1, int.CreateSaturating((long)initLimit * tick / 2)),
             GivenSnapCount = p.Find("snapCount") is null
                 ? null
                 : AtLeast(p, "snapCount", EnsembleSettings.DefaultSnapCount, MinSnapCount),

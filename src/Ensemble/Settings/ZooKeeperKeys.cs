@@ -30,6 +30,8 @@ internal static class ZooKeeperKeys
         Obeyed("initLimit", "10",
             "The ticks that a follower has to find its leader, and to synchronize once no more data arrives."),
         Obeyed("syncLimit", "5", "The ticks of silence after which a leader and a follower give each other up."),
+        Obeyed("finalizeWait", "-1", "How long a candidate waits for a better one, in milliseconds, up to half of "
+            + "`initLimit`. -1 means 200, or a tick if that is less. In ZooKeeper it is a constant."),
         Obeyed("minSessionTimeout", "-1", "The shortest session timeout, in milliseconds. -1 means 2 ticks."),
         Obeyed("maxSessionTimeout", "-1", "The longest session timeout, in milliseconds. -1 means 20 ticks."),
         Obeyed("snapCount", "100000", "The transactions after which the server writes a snapshot, at the latest. "

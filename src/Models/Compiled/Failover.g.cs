@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Failover.dfy has the SHA-256 750A6813FF25C54A41C3BE58E7E5EA05E9DD8D7379C876F35C1B047D6D50DBFB
+// Failover.dfy has the SHA-256 1A700FBDC87D304C893CEC289E89977ED27BA17D5F6D82B2A5B54BBD2EC23138
 namespace Reference.Models.Compiled.Failover {
 
   internal partial class __default {
@@ -13,7 +13,13 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static bool IsBetter(Reference.Models.Compiled.Failover._IVote a, Reference.Models.Compiled.Failover._IVote b)
     {
-      return (Reference.Models.Compiled.Failover.__default.IsAhead(a, b)) || ((!(Reference.Models.Compiled.Failover.__default.IsAhead(b, a))) && (((a).dtor_candidate) > ((b).dtor_candidate)));
+      if ((Reference.Models.Compiled.Failover.__default.IsBlank(a)) != (Reference.Models.Compiled.Failover.__default.IsBlank(b))) {
+        return Reference.Models.Compiled.Failover.__default.IsBlank(b);
+      } else if (((a).dtor_failures) != ((b).dtor_failures)) {
+        return ((a).dtor_failures) < ((b).dtor_failures);
+      } else {
+        return (Reference.Models.Compiled.Failover.__default.IsAhead(a, b)) || ((!(Reference.Models.Compiled.Failover.__default.IsAhead(b, a))) && (((a).dtor_candidate) > ((b).dtor_candidate)));
+      }
     }
     public static bool IsLevel(Reference.Models.Compiled.Failover._IVote a, Reference.Models.Compiled.Failover._IVote b)
     {
@@ -73,7 +79,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static Reference.Models.Compiled.Failover._IBallot BallotOf(Reference.Models.Compiled.Failover._IServer s) {
       Reference.Models.Compiled.Failover._IStanding _0_standing = ((((s).dtor_role).is_Leads) ? (Reference.Models.Compiled.Failover.Standing.create_Leading()) : (((((s).dtor_role).is_Follows) ? (Reference.Models.Compiled.Failover.Standing.create_Following()) : (((Reference.Models.Compiled.Failover.__default.MayVote(s)) ? (Reference.Models.Compiled.Failover.Standing.create_Looking()) : (Reference.Models.Compiled.Failover.Standing.create_Joining()))))));
-      return Reference.Models.Compiled.Failover.Ballot.create(_0_standing, (s).dtor_vote);
+      return Reference.Models.Compiled.Failover.Ballot.create(_0_standing, (s).dtor_vote, ((s).dtor_hasVote) && (!(((s).dtor_stalled) && (((s).dtor_role).is_Elects))));
     }
     public static bool IsFollower(Reference.Models.Compiled.Failover._IServer s, BigInteger leader)
     {
@@ -111,20 +117,20 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static bool Supports(Reference.Models.Compiled.Failover._IBallot b, Reference.Models.Compiled.Failover._IServer s)
     {
-      return object.Equals(b, Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Looking(), (s).dtor_vote));
+      return object.Equals(b, Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Looking(), (s).dtor_vote, true));
     }
     public static bool IsIn(Reference.Models.Compiled.Failover._IServer s, Reference.Models.Compiled.Failover._IGroup g, BigInteger p)
     {
       Reference.Models.Compiled.Failover._IPeer _0_it = Reference.Models.Compiled.Failover.__default.PeerOf(s, p);
       Reference.Models.Compiled.Failover._IGroup _source0 = g;
       {
-        if (_source0.is_Linked) {
-          return ((p) == ((s).dtor_self)) || ((_0_it).dtor_linked);
+        if (_source0.is_Hopeful) {
+          return ((p) == ((s).dtor_self)) || (((_0_it).dtor_linked) && (((_0_it).dtor_ballot).dtor_canVote));
         }
       }
       {
         if (_source0.is_Able) {
-          return ((p) == ((s).dtor_self)) || (((_0_it).dtor_linked) && (!((((_0_it).dtor_ballot).dtor_standing).is_Joining)));
+          return ((p) == ((s).dtor_self)) || ((((_0_it).dtor_linked) && (((_0_it).dtor_ballot).dtor_canVote)) && (!(Dafny.Set<Reference.Models.Compiled.Failover._IStanding>.FromElements(Reference.Models.Compiled.Failover.Standing.create_Unknown(), Reference.Models.Compiled.Failover.Standing.create_Joining())).Contains(((_0_it).dtor_ballot).dtor_standing)));
         }
       }
       {
@@ -145,6 +151,11 @@ namespace Reference.Models.Compiled.Failover {
       {
         if (_source0.is_Willing) {
           return ((p) == ((s).dtor_self)) || (((((_0_it).dtor_stage).Sign == 1) && ((_0_it).dtor_counts)) && (!((_0_it).dtor_refused)));
+        }
+      }
+      {
+        if (_source0.is_Covered) {
+          return ((p) == ((s).dtor_self)) || (((((_0_it).dtor_stage) >= (new BigInteger(3))) && ((_0_it).dtor_counts)) && (!(Reference.Models.Compiled.Failover.__default.IsAhead((_0_it).dtor_history, (s).dtor_recent))));
         }
       }
       {
@@ -238,12 +249,12 @@ namespace Reference.Models.Compiled.Failover {
       Reference.Models.Compiled.Failover._IBallot _0_chosen = (Reference.Models.Compiled.Failover.__default.PeerOf(s, ((s).dtor_vote).dtor_candidate)).dtor_ballot;
       if ((s).dtor_changing) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
-      } else if (!(((s).dtor_stalled) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_1_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_1_s).dtor_peers).Count)), true, (((_forall_var_0) => {
+      } else if (!((((s).dtor_stalled) || (((s).dtor_gains).Sign == 1)) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_1_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_1_s).dtor_peers).Count)), true, (((_forall_var_0) => {
         BigInteger _2_p = (BigInteger)_forall_var_0;
         return !(((_2_p).Sign != -1) && ((_2_p) < (new BigInteger(((_1_s).dtor_peers).Count)))) || (!((((Reference.Models.Compiled.Failover.__default.PeerOf(_1_s, _2_p)).dtor_ballot).dtor_standing).is_Leading));
       }))))(s)))) {
         return Reference.Models.Compiled.Failover.Guard.create_JoinsALeader();
-      } else if (!((((((s).dtor_vote).dtor_candidate) != ((s).dtor_self)) ? ((Reference.Models.Compiled.Failover.__default.Supports(_0_chosen, s)) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((s).dtor_vote)))) : (!((Reference.Models.Compiled.Failover.__default.MayVote(s)) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((s).dtor_vote)))) || ((object.Equals((s).dtor_vote, (s).dtor_own)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Linked()))))))) {
+      } else if (!((((((s).dtor_vote).dtor_candidate) != ((s).dtor_self)) ? ((Reference.Models.Compiled.Failover.__default.Supports(_0_chosen, s)) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((s).dtor_vote)))) : (!((Reference.Models.Compiled.Failover.__default.MayVote(s)) && (!(Reference.Models.Compiled.Failover.__default.IsBlank((s).dtor_vote)))) || ((object.Equals((s).dtor_vote, (s).dtor_own)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Hopeful()))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_VotesForACandidate();
       } else if (!(Reference.Models.Compiled.Failover.__default.MayVote(s))) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -287,7 +298,7 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_CopiesFromAFollower();
       } else if ((s).dtor_changing) {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
-      } else if (!(!(((s).dtor_role).is_Leads) || ((((s).dtor_voters).Contains((s).dtor_self)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Backers()))))) {
+      } else if (!(!(((s).dtor_role).is_Leads) || (((((s).dtor_voters).Contains((s).dtor_self)) && ((s).dtor_hasVote)) && (Reference.Models.Compiled.Failover.__default.IsQuorum(s, Reference.Models.Compiled.Failover.Group.create_Backers()))))) {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsAQuorum();
       } else if (!(!((((s).dtor_role).is_Leads) && (((s).dtor_stage) < (new BigInteger(3)))) || (Reference.Models.Compiled.Failover.__default.MayWait(s)))) {
         return Reference.Models.Compiled.Failover.Guard.create_GoesOnWithAQuorum();
@@ -330,7 +341,7 @@ namespace Reference.Models.Compiled.Failover {
     {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
-      return (Reference.Models.Compiled.Failover.__default.HasNoLeader(b)) && (((((_0_s).dtor_stalled) || ((_0_s).dtor_changing)) || ((Reference.Models.Compiled.Failover.__default.Leaves(e)) && (!(((_1_t).dtor_role).is_Elects)))) || (((((_0_s).dtor_role).is_Elects) && (((_1_t).dtor_role).is_Leads)) && (Reference.Models.Compiled.Failover.__default.Supports(b, _1_t))));
+      return (Reference.Models.Compiled.Failover.__default.HasNoLeader(b)) && ((((((_0_s).dtor_stalled) || ((_0_s).dtor_changing)) || (((_0_s).dtor_gains).Sign == 1)) || ((Reference.Models.Compiled.Failover.__default.Leaves(e)) && (!(((_1_t).dtor_role).is_Elects)))) || (((((_0_s).dtor_role).is_Elects) && (((_1_t).dtor_role).is_Leads)) && (Reference.Models.Compiled.Failover.__default.Supports(b, _1_t))));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeBallots(Reference.Models.Compiled.Failover._IStep e, BigInteger p)
     {
@@ -352,6 +363,14 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_AnnouncesTheTruth();
       } else if (!(!(((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Resend())) || (!(_2_told).Equals(Dafny.Sequence<Reference.Models.Compiled.Failover._IBallot>.FromElements())))) {
         return Reference.Models.Compiled.Failover.Guard.create_RepeatsItsVote();
+      } else if (!(((_1_t).dtor_hasVote) || ((Dafny.Helpers.Id<Func<Dafny.ISequence<Reference.Models.Compiled.Failover._IBallot>, bool>>((_12_told) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger((_12_told).Count)), true, (((_forall_var_2) => {
+        BigInteger _13_k = (BigInteger)_forall_var_2;
+        return !(((_13_k).Sign != -1) && ((_13_k) < (new BigInteger((_12_told).Count)))) || (!((((_12_told).Select(_13_k)).dtor_standing).is_Looking));
+      }))))(_2_told)) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IStep, BigInteger, bool>>((_14_e, _15_p) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>(((Reference.Models.Compiled.Failover.__default.OutputTo(_14_e, _15_p)).dtor_sent).UniqueElements, true, (((_forall_var_3) => {
+        Reference.Models.Compiled.Failover._IMessage _16_m = (Reference.Models.Compiled.Failover._IMessage)_forall_var_3;
+        return !(((Reference.Models.Compiled.Failover.__default.OutputTo(_14_e, _15_p)).dtor_sent).Contains(_16_m)) || (!((_16_m).is_Ack));
+      }))))(e, p))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_ClaimsNoVote();
       } else if (!(object.Equals(_3_kept, Reference.Models.Compiled.Failover.__default.Latest(e, p)))) {
         return Reference.Models.Compiled.Failover.Guard.create_RemembersBallots();
       } else {
@@ -359,7 +378,7 @@ namespace Reference.Models.Compiled.Failover {
       }
     }
     public static bool MayLoseAVote(Reference.Models.Compiled.Failover._IStep e) {
-      return (((((e).dtor_input).is_Disconnected) || (((e).dtor_input).is_Started)) || (((e).dtor_before).dtor_changing)) || (((((e).dtor_input).is_Told) && ((((e).dtor_before).dtor_voters).Contains(((e).dtor_input).dtor_peer))) && (!(Reference.Models.Compiled.Failover.__default.Supports(((e).dtor_input).dtor_ballot, (e).dtor_before))));
+      return (((((e).dtor_input).is_Disconnected) || (((e).dtor_input).is_Started)) || (((e).dtor_before).dtor_changing)) || ((((((e).dtor_input).is_Told) && ((((e).dtor_before).dtor_voters).Contains(((e).dtor_input).dtor_peer))) && (!(Reference.Models.Compiled.Failover.__default.Supports(((e).dtor_input).dtor_ballot, (e).dtor_before)))) && (Reference.Models.Compiled.Failover.__default.Supports((Reference.Models.Compiled.Failover.__default.PeerOf((e).dtor_before, ((e).dtor_input).dtor_peer)).dtor_ballot, (e).dtor_before)));
     }
     public static Reference.Models.Compiled.Failover._IGuard JudgeWait(Reference.Models.Compiled.Failover._IStep e) {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
@@ -390,16 +409,16 @@ namespace Reference.Models.Compiled.Failover {
         return s;
       } else {
         Reference.Models.Compiled.Failover._IPeer _0_it = ((s).dtor_peers).Select((input).dtor_peer);
-        Reference.Models.Compiled.Failover._IPeer _1_known = (((input).is_Told) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let11_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let11_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>((_pat_let_tv0).dtor_ballot, _pat_let12_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let12_0, _3_dt__update_hballot_h0 => Reference.Models.Compiled.Failover.Peer.create((_2_dt__update__tmp_h0).dtor_linked, _3_dt__update_hballot_h0, (_2_dt__update__tmp_h0).dtor_steady, (_2_dt__update__tmp_h0).dtor_stage, (_2_dt__update__tmp_h0).dtor_counts, (_2_dt__update__tmp_h0).dtor_alive, (_2_dt__update__tmp_h0).dtor_refused, (_2_dt__update__tmp_h0).dtor_position)))))) : (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let13_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let13_0, _4_dt__update__tmp_h1 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(BigInteger.Zero, _pat_let14_0 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(_pat_let14_0, _5_dt__update_hstage_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(Reference.Models.Compiled.Failover.__default.NoBallot, _pat_let15_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let15_0, _6_dt__update_hballot_h1 => Reference.Models.Compiled.Failover.Peer.create((_4_dt__update__tmp_h1).dtor_linked, _6_dt__update_hballot_h1, (_4_dt__update__tmp_h1).dtor_steady, _5_dt__update_hstage_h0, (_4_dt__update__tmp_h1).dtor_counts, (_4_dt__update__tmp_h1).dtor_alive, (_4_dt__update__tmp_h1).dtor_refused, (_4_dt__update__tmp_h1).dtor_position)))))))));
+        Reference.Models.Compiled.Failover._IPeer _1_known = (((input).is_Told) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let11_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let11_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>((_pat_let_tv0).dtor_ballot, _pat_let12_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let12_0, _3_dt__update_hballot_h0 => Reference.Models.Compiled.Failover.Peer.create((_2_dt__update__tmp_h0).dtor_linked, _3_dt__update_hballot_h0, (_2_dt__update__tmp_h0).dtor_steady, (_2_dt__update__tmp_h0).dtor_stage, (_2_dt__update__tmp_h0).dtor_counts, (_2_dt__update__tmp_h0).dtor_alive, (_2_dt__update__tmp_h0).dtor_refused, (_2_dt__update__tmp_h0).dtor_position, (_2_dt__update__tmp_h0).dtor_history)))))) : (Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_0_it, _pat_let13_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IPeer, Reference.Models.Compiled.Failover._IPeer>(_pat_let13_0, _4_dt__update__tmp_h1 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(BigInteger.Zero, _pat_let14_0 => Dafny.Helpers.Let<BigInteger, Reference.Models.Compiled.Failover._IPeer>(_pat_let14_0, _5_dt__update_hstage_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(Reference.Models.Compiled.Failover.__default.NoBallot, _pat_let15_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Failover._IBallot, Reference.Models.Compiled.Failover._IPeer>(_pat_let15_0, _6_dt__update_hballot_h1 => Reference.Models.Compiled.Failover.Peer.create((_4_dt__update__tmp_h1).dtor_linked, _6_dt__update_hballot_h1, (_4_dt__update__tmp_h1).dtor_steady, _5_dt__update_hstage_h0, (_4_dt__update__tmp_h1).dtor_counts, (_4_dt__update__tmp_h1).dtor_alive, (_4_dt__update__tmp_h1).dtor_refused, (_4_dt__update__tmp_h1).dtor_position, (_4_dt__update__tmp_h1).dtor_history)))))))));
         Reference.Models.Compiled.Failover._IServer _7_dt__update__tmp_h2 = s;
         Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> _8_dt__update_hpeers_h0 = Dafny.Sequence<Reference.Models.Compiled.Failover._IPeer>.Update((s).dtor_peers, (input).dtor_peer, _1_known);
-        return Reference.Models.Compiled.Failover.Server.create((_7_dt__update__tmp_h2).dtor_self, (_7_dt__update__tmp_h2).dtor_voters, (_7_dt__update__tmp_h2).dtor_changing, (_7_dt__update__tmp_h2).dtor_observes, (_7_dt__update__tmp_h2).dtor_patience, _8_dt__update_hpeers_h0, (_7_dt__update__tmp_h2).dtor_role, (_7_dt__update__tmp_h2).dtor_stage, (_7_dt__update__tmp_h2).dtor_vote, (_7_dt__update__tmp_h2).dtor_own, (_7_dt__update__tmp_h2).dtor_silence, (_7_dt__update__tmp_h2).dtor_settling, (_7_dt__update__tmp_h2).dtor_backsOff, (_7_dt__update__tmp_h2).dtor_hasVote, (_7_dt__update__tmp_h2).dtor_stalled, (_7_dt__update__tmp_h2).dtor_writes, (_7_dt__update__tmp_h2).dtor_awaited, (_7_dt__update__tmp_h2).dtor_epoch, (_7_dt__update__tmp_h2).dtor_recent, (_7_dt__update__tmp_h2).dtor_copies, (_7_dt__update__tmp_h2).dtor_spent, (_7_dt__update__tmp_h2).dtor_last, (_7_dt__update__tmp_h2).dtor_committed);
+        return Reference.Models.Compiled.Failover.Server.create((_7_dt__update__tmp_h2).dtor_self, (_7_dt__update__tmp_h2).dtor_voters, (_7_dt__update__tmp_h2).dtor_changing, (_7_dt__update__tmp_h2).dtor_observes, (_7_dt__update__tmp_h2).dtor_patience, _8_dt__update_hpeers_h0, (_7_dt__update__tmp_h2).dtor_role, (_7_dt__update__tmp_h2).dtor_stage, (_7_dt__update__tmp_h2).dtor_vote, (_7_dt__update__tmp_h2).dtor_own, (_7_dt__update__tmp_h2).dtor_silence, (_7_dt__update__tmp_h2).dtor_settling, (_7_dt__update__tmp_h2).dtor_backsOff, (_7_dt__update__tmp_h2).dtor_hasVote, (_7_dt__update__tmp_h2).dtor_stalled, (_7_dt__update__tmp_h2).dtor_writes, (_7_dt__update__tmp_h2).dtor_awaited, (_7_dt__update__tmp_h2).dtor_epoch, (_7_dt__update__tmp_h2).dtor_recent, (_7_dt__update__tmp_h2).dtor_copies, (_7_dt__update__tmp_h2).dtor_spent, (_7_dt__update__tmp_h2).dtor_last, (_7_dt__update__tmp_h2).dtor_committed, (_7_dt__update__tmp_h2).dtor_gains);
       }
     }
     public static bool Dissents(Reference.Models.Compiled.Failover._IServer s, BigInteger p)
     {
       Reference.Models.Compiled.Failover._IPeer _0_it = Reference.Models.Compiled.Failover.__default.PeerOf(s, p);
-      return ((((s).dtor_voters).Contains(p)) && (((_0_it).dtor_stage).Sign == 1)) && ((!(Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s))) || (((_0_it).dtor_refused) && (!(Reference.Models.Compiled.Failover.__default.IsAhead((s).dtor_recent, (s).dtor_vote)))));
+      return (((((s).dtor_voters).Contains(p)) && (((_0_it).dtor_stage).Sign == 1)) && ((_0_it).dtor_counts)) && ((!(Reference.Models.Compiled.Failover.__default.Supports((_0_it).dtor_ballot, s))) || (((_0_it).dtor_refused) && (!(Reference.Models.Compiled.Failover.__default.IsAhead((_0_it).dtor_history, (s).dtor_vote)))));
     }
     public static bool MayStepDown(Reference.Models.Compiled.Failover._IServer s, Reference.Models.Compiled.Failover._IInput input)
     {
@@ -411,7 +430,7 @@ namespace Reference.Models.Compiled.Failover {
       }
       {
         if (_source0.is_Disconnected) {
-          return (!(Reference.Models.Compiled.Failover.__default.IsQuorum(Reference.Models.Compiled.Failover.__default.WithNews(s, input), Reference.Models.Compiled.Failover.Group.create_Backers()))) || (Reference.Models.Compiled.Failover.__default.IsRefused(s));
+          return !(Reference.Models.Compiled.Failover.__default.IsQuorum(Reference.Models.Compiled.Failover.__default.WithNews(s, input), Reference.Models.Compiled.Failover.Group.create_AtStage(new BigInteger(5))));
         }
       }
       {
@@ -431,7 +450,7 @@ namespace Reference.Models.Compiled.Failover {
           if (message1.is_AckEpoch) {
             bool _3_promised = message1.dtor_promised;
             Reference.Models.Compiled.Failover._IVote _4_history = message1.dtor_history;
-            return (((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_stage) == (new BigInteger(2))) && (((((s).dtor_stage) > (BigInteger.One)) ? ((((_4_history).dtor_epoch) >= ((s).dtor_epoch)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))) : (((((s).dtor_voters).Contains(_2_p)) && ((!(_3_promised)) || ((!((s).dtor_backsOff)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))))) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_5_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_5_s).dtor_peers).Count)), false, (((_exists_var_0) => {
+            return (((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_stage) == (new BigInteger(2))) && (((((s).dtor_stage) > (BigInteger.One)) ? ((((_4_history).dtor_epoch) >= ((s).dtor_epoch)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))) : ((((((s).dtor_voters).Contains(_2_p)) && ((Reference.Models.Compiled.Failover.__default.PeerOf(s, _2_p)).dtor_counts)) && ((!(_3_promised)) || ((!((s).dtor_backsOff)) && (Reference.Models.Compiled.Failover.__default.IsAhead(_4_history, (s).dtor_own))))) || (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IServer, bool>>((_5_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_5_s).dtor_peers).Count)), false, (((_exists_var_0) => {
               BigInteger _6_q = (BigInteger)_exists_var_0;
               return (((_6_q).Sign != -1) && ((_6_q) < (new BigInteger(((_5_s).dtor_peers).Count)))) && (Reference.Models.Compiled.Failover.__default.Dissents(_5_s, _6_q));
             }))))(s)))));
@@ -466,6 +485,13 @@ namespace Reference.Models.Compiled.Failover {
     public static bool HearsResignation(Reference.Models.Compiled.Failover._IStep e) {
       return ((((e).dtor_input).is_Told) && (Reference.Models.Compiled.Failover.__default.IsFollower((e).dtor_before, ((e).dtor_input).dtor_peer))) && (!(((((e).dtor_input).dtor_ballot).dtor_standing).is_Leading));
     }
+    public static bool MayFail(Reference.Models.Compiled.Failover._IStep e) {
+      if ((((e).dtor_before).dtor_role).is_Leads) {
+        return (Reference.Models.Compiled.Failover.__default.Leaves(e)) && (!((((e).dtor_input).is_Received) && (object.Equals(((e).dtor_input).dtor_message, Reference.Models.Compiled.Failover.Message.create_Copy(true)))));
+      } else {
+        return ((e).dtor_input).is_Disconnected;
+      }
+    }
     public static Reference.Models.Compiled.Failover._IGuard JudgeTerm(Reference.Models.Compiled.Failover._IStep e) {
       Reference.Models.Compiled.Failover._IServer _0_s = (e).dtor_before;
       Reference.Models.Compiled.Failover._IServer _1_t = (e).dtor_after;
@@ -473,8 +499,10 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsItsRole();
       } else if (!(!((((_1_t).dtor_role).is_Follows) && (!(Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, ((_1_t).dtor_vote).dtor_candidate)))) || (((Reference.Models.Compiled.Failover.__default.Latest(e, ((_1_t).dtor_vote).dtor_candidate)).dtor_standing).is_Leading))) {
         return Reference.Models.Compiled.Failover.Guard.create_FollowsOnlyLeaders();
-      } else if (!(((((_0_s).dtor_role).is_Leads) || (((((_0_s).dtor_stage) >= (new BigInteger(3))) && (((e).dtor_input).is_Received)) && (Reference.Models.Compiled.Failover.__default.IsHistory(((e).dtor_input).dtor_message)))) || (object.Equals((_1_t).dtor_own, (_0_s).dtor_own)))) {
+      } else if (!(((((_0_s).dtor_role).is_Leads) || (((((_0_s).dtor_stage) >= (new BigInteger(3))) && (((e).dtor_input).is_Received)) && (Reference.Models.Compiled.Failover.__default.IsHistory(((e).dtor_input).dtor_message)))) || (Reference.Models.Compiled.Failover.__default.IsLevel((_1_t).dtor_own, (_0_s).dtor_own)))) {
         return Reference.Models.Compiled.Failover.Guard.create_KeepsItsHistory();
+      } else if (!((((((_1_t).dtor_own).dtor_failures) > (((_0_s).dtor_own).dtor_failures)) ? (Reference.Models.Compiled.Failover.__default.MayFail(e)) : (!((((_1_t).dtor_own).dtor_failures) < (((_0_s).dtor_own).dtor_failures)) || (((((_0_s).dtor_stage) == (new BigInteger(6))) || (Reference.Models.Compiled.Failover.__default.IsEstablished(_0_s))) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Synchronization())))))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_KeepsItsRank();
       } else if (!(!((((_0_s).dtor_role).is_Leads) && (!(((_1_t).dtor_role).is_Leads))) || ((((_0_s).dtor_spent) || ((_0_s).dtor_changing)) || (Reference.Models.Compiled.Failover.__default.MayStepDown(_0_s, (e).dtor_input))))) {
         return Reference.Models.Compiled.Failover.Guard.create_LeaderStays();
       } else if (!(!((((_0_s).dtor_role).is_Follows) && (Reference.Models.Compiled.Failover.__default.Leaves(e))) || ((((Reference.Models.Compiled.Failover.__default.HearsResignation(e)) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Disconnected(((_0_s).dtor_vote).dtor_candidate)))) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.__default.TimeoutOf(_0_s))))) || (((e).dtor_input).is_Overdue)))) {
@@ -573,18 +601,18 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
       } else if (!(!(((((_1_t).dtor_role).is_Leads) && (((_3_it).dtor_stage).Sign == 0)) && (((Reference.Models.Compiled.Failover.__default.Wins(e)) ? ((_0_s).dtor_backsOff) : (((_0_s).dtor_settling) && (!object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Fired(Reference.Models.Compiled.Failover.Alarm.create_Settles()))))))) || (((((_1_t).dtor_stage).Sign == 0) && ((_1_t).dtor_settling)) && (!(Reference.Models.Compiled.Failover.__default.Wins(e)) || (((e).dtor_armed).Contains(Reference.Models.Compiled.Failover.Alarm.create_Settles())))))) {
         return Reference.Models.Compiled.Failover.Guard.create_AwaitsItsPeers();
-      } else if (!((Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IStep, BigInteger, bool>>((_6_e, _7_p) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>(((Reference.Models.Compiled.Failover.__default.OutputTo(_6_e, _7_p)).dtor_sent).UniqueElements, true, (((_forall_var_0) => {
-        Reference.Models.Compiled.Failover._IMessage _8_m = (Reference.Models.Compiled.Failover._IMessage)_forall_var_0;
-        return !(((Reference.Models.Compiled.Failover.__default.OutputTo(_6_e, _7_p)).dtor_sent).Contains(_8_m)) || (Reference.Models.Compiled.Failover.__default.IsHonest(_6_e, _8_m));
-      }))))(e, p)) && (!(((Reference.Models.Compiled.Failover.__default.StageUnder(_0_s, p)) == (BigInteger.One)) && ((BigInteger.One) == (Reference.Models.Compiled.Failover.__default.StageUnder(_1_t, p)))) || (((_1_t).dtor_epoch) == ((_0_s).dtor_epoch))))) {
+      } else if (!((Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IStep, BigInteger, Reference.Models.Compiled.Failover._IPeer, bool>>((_6_e, _7_p, _8_it) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>(((Reference.Models.Compiled.Failover.__default.OutputTo(_6_e, _7_p)).dtor_sent).UniqueElements, true, (((_forall_var_0) => {
+        Reference.Models.Compiled.Failover._IMessage _9_m = (Reference.Models.Compiled.Failover._IMessage)_forall_var_0;
+        return !(((Reference.Models.Compiled.Failover.__default.OutputTo(_6_e, _7_p)).dtor_sent).Contains(_9_m)) || ((Reference.Models.Compiled.Failover.__default.IsHonest(_6_e, _9_m)) && (!(Reference.Models.Compiled.Failover.__default.IsHistory(_9_m)) || (((_8_it).dtor_stage).Sign == 1)));
+      }))))(e, p, _3_it)) && (!(((Reference.Models.Compiled.Failover.__default.StageUnder(_0_s, p)) == (BigInteger.One)) && ((BigInteger.One) == (Reference.Models.Compiled.Failover.__default.StageUnder(_1_t, p)))) || (((_1_t).dtor_epoch) == ((_0_s).dtor_epoch))))) {
         return Reference.Models.Compiled.Failover.Guard.create_ReportsItsPast();
       } else if (!((!(Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Leads())) || (((_1_t).dtor_epoch) >= ((_0_s).dtor_epoch))) && (!((_4_joins) && (((_0_s).dtor_stage).Sign == 0)) || (((_1_t).dtor_epoch) > ((((e).dtor_input).dtor_message).dtor_accepted))))) {
         return Reference.Models.Compiled.Failover.Guard.create_ChoosesALaterEpoch();
-      } else if (!(!((((_3_it).dtor_stage).Sign == 1) && (((_5_acks) || ((_4_joins) && ((((e).dtor_input).dtor_message).dtor_counts))) || ((((_2_was).dtor_stage).Sign == 1) && ((_2_was).dtor_counts)))) || ((_3_it).dtor_counts))) {
+      } else if (!(!(((_3_it).dtor_stage).Sign == 1) || (((_3_it).dtor_counts) == (((_5_acks) || ((_4_joins) && ((((e).dtor_input).dtor_message).dtor_counts))) || ((((_2_was).dtor_stage).Sign == 1) && ((_2_was).dtor_counts)))))) {
         return Reference.Models.Compiled.Failover.Guard.create_CountsVoters();
-      } else if (!(!(((Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (!((_0_s).dtor_hasVote))) && ((_1_t).dtor_hasVote)) || ((((_0_s).dtor_stage) == (new BigInteger(6))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IStep, BigInteger, bool>>((_9_e, _10_p) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>(((Reference.Models.Compiled.Failover.__default.OutputTo(_9_e, _10_p)).dtor_sent).UniqueElements, false, (((_exists_var_0) => {
-        Reference.Models.Compiled.Failover._IMessage _11_m = (Reference.Models.Compiled.Failover._IMessage)_exists_var_0;
-        return (((Reference.Models.Compiled.Failover.__default.OutputTo(_9_e, _10_p)).dtor_sent).Contains(_11_m)) && ((_11_m).is_Ack);
+      } else if (!(!(((Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (!((_0_s).dtor_hasVote))) && ((_1_t).dtor_hasVote)) || ((((_0_s).dtor_stage) == (new BigInteger(6))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Failover._IStep, BigInteger, bool>>((_10_e, _11_p) => Dafny.Helpers.Quantifier<Reference.Models.Compiled.Failover._IMessage>(((Reference.Models.Compiled.Failover.__default.OutputTo(_10_e, _11_p)).dtor_sent).UniqueElements, false, (((_exists_var_0) => {
+        Reference.Models.Compiled.Failover._IMessage _12_m = (Reference.Models.Compiled.Failover._IMessage)_exists_var_0;
+        return (((Reference.Models.Compiled.Failover.__default.OutputTo(_10_e, _11_p)).dtor_sent).Contains(_12_m)) && ((_12_m).is_Ack);
       }))))(e, p))))) {
         return Reference.Models.Compiled.Failover.Guard.create_AnnouncesItsVote();
       } else {
@@ -601,9 +629,9 @@ namespace Reference.Models.Compiled.Failover {
       bool _5_promises = (((((_2_was).dtor_stage) == (new BigInteger(2))) && (((_3_it).dtor_stage) == (new BigInteger(3)))) && (Reference.Models.Compiled.Failover.__default.Gets(e, p, new BigInteger(3)))) && ((((e).dtor_input).dtor_message).dtor_promised);
       if (!(!(((_3_it).dtor_refused) && (!((_2_was).dtor_refused))) || ((((_2_was).dtor_stage) == (new BigInteger(2))) && (!(_5_promises) || (Reference.Models.Compiled.Failover.__default.IsAhead((((e).dtor_input).dtor_message).dtor_history, (_0_s).dtor_vote)))))) {
         return Reference.Models.Compiled.Failover.Guard.create_CountsPromises();
-      } else if (!(!(((Reference.Models.Compiled.Failover.__default.Stays(e, Reference.Models.Compiled.Failover.Role.create_Leads())) && (((_1_t).dtor_stage) == (BigInteger.One))) && (!(((e).dtor_input).is_Disconnected))) || ((!(Reference.Models.Compiled.Failover.__default.IsAhead((_0_s).dtor_recent, (_1_t).dtor_recent))) && (!(_5_promises) || (!(Reference.Models.Compiled.Failover.__default.IsAhead((((e).dtor_input).dtor_message).dtor_history, (_1_t).dtor_recent))))))) {
-        return Reference.Models.Compiled.Failover.Guard.create_NotesTheMostRecent();
-      } else if (!(!((((_1_t).dtor_copies) && (!((_0_s).dtor_copies))) && (!((_1_t).dtor_changing))) || ((Reference.Models.Compiled.Failover.__default.IsQuorum(_1_t, Reference.Models.Compiled.Failover.Group.create_AtStage(new BigInteger(3)))) && (!(Reference.Models.Compiled.Failover.__default.IsQuorum(_1_t, Reference.Models.Compiled.Failover.Group.create_Willing())))))) {
+      } else if (!(!((((_1_t).dtor_stage) == (BigInteger.One)) && (((_3_it).dtor_stage) == (new BigInteger(3)))) || (((((_2_was).dtor_stage) == (new BigInteger(3))) ? (Reference.Models.Compiled.Failover.__default.IsLevel((_3_it).dtor_history, (_2_was).dtor_history)) : (!((_5_promises) && (Reference.Models.Compiled.Failover.__default.IsAhead((((e).dtor_input).dtor_message).dtor_history, (_0_s).dtor_vote))) || (Reference.Models.Compiled.Failover.__default.IsLevel((_3_it).dtor_history, (((e).dtor_input).dtor_message).dtor_history))))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_NotesHistories();
+      } else if (!(!((((_1_t).dtor_copies) && (!((_0_s).dtor_copies))) && (!((_1_t).dtor_changing))) || ((Reference.Models.Compiled.Failover.__default.IsQuorum(_1_t, Reference.Models.Compiled.Failover.Group.create_Covered())) && (!(Reference.Models.Compiled.Failover.__default.IsQuorum(_1_t, Reference.Models.Compiled.Failover.Group.create_Willing())))))) {
         return Reference.Models.Compiled.Failover.Guard.create_CopiesForAReason();
       } else if (!(!((Reference.Models.Compiled.Failover.__default.CopiesFrom(_1_t, p)) && (!((_0_s).dtor_copies))) || ((_4_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Fetch())))) {
         return Reference.Models.Compiled.Failover.Guard.create_AsksForHistory();
@@ -626,6 +654,8 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_TracksItsWrites();
       } else if (!((!((_0_s).dtor_hasVote) || ((_1_t).dtor_hasVote)) && (!((_1_t).dtor_stalled) || (_2_hangs)))) {
         return Reference.Models.Compiled.Failover.Guard.create_Recovers();
+      } else if (!(!(((_0_s).dtor_gains).Sign == 1) || (((_1_t).dtor_hasVote) || ((((_1_t).dtor_gains).Sign == 1) && (((_1_t).dtor_gains) <= (((_0_s).dtor_gains) - (Reference.Models.Compiled.Failover.__default.Finished(e)))))))) {
+        return Reference.Models.Compiled.Failover.Guard.create_GainsItsVote();
       } else if (!(!(_2_hangs) || (((_1_t).dtor_stalled) && (!((((_0_s).dtor_role).is_Elects) || ((((_0_s).dtor_stalled) && (((e).dtor_input).is_Overdue)) && (Reference.Models.Compiled.Failover.__default.IsSpare(_0_s)))) || (((_1_t).dtor_role).is_Elects))))) {
         return Reference.Models.Compiled.Failover.Guard.create_Withdraws();
       } else {
@@ -672,7 +702,7 @@ namespace Reference.Models.Compiled.Failover {
         return Reference.Models.Compiled.Failover.Guard.create_Pings();
       } else if (!(!((Reference.Models.Compiled.Failover.__default.IsFollower(_0_s, p)) && (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Received(p, Reference.Models.Compiled.Failover.Message.create_Ping())))) || (((Reference.Models.Compiled.Failover.__default.OutputTo(e, p)).dtor_sent).Contains(Reference.Models.Compiled.Failover.Message.create_Pong())))) {
         return Reference.Models.Compiled.Failover.Guard.create_AnswersPings();
-      } else if (!(!(((_3_it).dtor_stage).Sign == 1) || (((_4_checks) ? (!((_3_it).dtor_alive)) : (((((((_2_was).dtor_stage).Sign == 0) || ((_2_was).dtor_alive)) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Received(p, Reference.Models.Compiled.Failover.Message.create_Pong())))) ? ((_3_it).dtor_alive) : (!((_3_it).dtor_alive) || (Reference.Models.Compiled.Failover.__default.IsFrom((e).dtor_input, p))))))))) {
+      } else if (!(!(((_3_it).dtor_stage).Sign == 1) || (((_4_checks) ? (!((_3_it).dtor_alive)) : ((((((((_2_was).dtor_stage).Sign == 0) || ((((_2_was).dtor_stage) < (new BigInteger(5))) && ((new BigInteger(5)) <= ((_3_it).dtor_stage)))) || ((_2_was).dtor_alive)) || (object.Equals((e).dtor_input, Reference.Models.Compiled.Failover.Input.create_Received(p, Reference.Models.Compiled.Failover.Message.create_Pong())))) ? ((_3_it).dtor_alive) : (!((_3_it).dtor_alive) || (Reference.Models.Compiled.Failover.__default.IsFrom((e).dtor_input, p))))))))) {
         return Reference.Models.Compiled.Failover.Guard.create_NotesLife();
       } else {
         return Reference.Models.Compiled.Failover.Guard.create_Allowed();
@@ -741,7 +771,7 @@ namespace Reference.Models.Compiled.Failover {
       }
     }
     public static BigInteger Attempt(Reference.Models.Compiled.Failover._ITimes t) {
-      return ((((t).dtor_reopen) + ((t).dtor_settle)) + ((new BigInteger(22)) * ((t).dtor_message))) + ((new BigInteger(10)) * ((t).dtor_write));
+      return (((((t).dtor_reopen) + ((t).dtor_settle)) + ((new BigInteger(22)) * ((t).dtor_message))) + ((new BigInteger(10)) * ((t).dtor_write))) + ((new BigInteger(3)) * ((t).dtor_transfer));
     }
     public static BigInteger AllAttempts(Reference.Models.Compiled.Failover._ITimes t, BigInteger voters, BigInteger servers)
     {
@@ -749,13 +779,16 @@ namespace Reference.Models.Compiled.Failover {
     }
     public static bool AreRoomy(Reference.Models.Compiled.Failover._ITimes t, BigInteger patience, BigInteger voters, BigInteger servers)
     {
-      return (((((((((t).dtor_message).Sign == 1) && (((t).dtor_write).Sign == 1)) && (((t).dtor_reopen).Sign == 1)) && ((((t).dtor_reopen) + ((new BigInteger(9)) * ((t).dtor_message))) < ((t).dtor_settle))) && ((((t).dtor_heartbeat) + ((new BigInteger(3)) * ((t).dtor_message))) < ((t).dtor_sync))) && (((((t).dtor_resend) + ((new BigInteger(5)) * ((t).dtor_message))) + ((t).dtor_write)) <= ((t).dtor_sync))) && (((Reference.Models.Compiled.Failover.__default.Attempt(t)) <= ((t).dtor_sync)) && (((t).dtor_sync) <= (Reference.Models.Compiled.Failover.__default.Product(patience, (t).dtor_resend))))) && ((Reference.Models.Compiled.Failover.__default.AllAttempts(t, voters, servers)) <= ((t).dtor_init));
+      return (((((((((t).dtor_message).Sign == 1) && (((t).dtor_write).Sign == 1)) && (((t).dtor_reopen).Sign == 1)) && ((((t).dtor_reopen) + ((new BigInteger(10)) * ((t).dtor_message))) < ((t).dtor_settle))) && ((((t).dtor_heartbeat) + ((new BigInteger(3)) * ((t).dtor_message))) < ((t).dtor_sync))) && (((((t).dtor_resend) + ((new BigInteger(5)) * ((t).dtor_message))) + ((t).dtor_write)) <= ((t).dtor_sync))) && (((Reference.Models.Compiled.Failover.__default.Attempt(t)) <= ((t).dtor_sync)) && (((t).dtor_sync) <= (Reference.Models.Compiled.Failover.__default.Product(patience, (t).dtor_resend))))) && ((Reference.Models.Compiled.Failover.__default.AllAttempts(t, voters, servers)) <= ((t).dtor_init));
     }
+    public static Reference.Models.Compiled.Failover._IVote NoVote { get {
+      return Reference.Models.Compiled.Failover.Vote.create(BigInteger.Zero, 0L, BigInteger.Zero, BigInteger.Zero);
+    } }
     public static Reference.Models.Compiled.Failover._IBallot NoBallot { get {
-      return Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Unknown(), Reference.Models.Compiled.Failover.Vote.create(BigInteger.Zero, 0L, BigInteger.Zero));
+      return Reference.Models.Compiled.Failover.Ballot.create(Reference.Models.Compiled.Failover.Standing.create_Unknown(), Reference.Models.Compiled.Failover.__default.NoVote, true);
     } }
     public static Reference.Models.Compiled.Failover._IPeer Stranger { get {
-      return Reference.Models.Compiled.Failover.Peer.create(false, Reference.Models.Compiled.Failover.__default.NoBallot, false, BigInteger.Zero, false, false, false, 0L);
+      return Reference.Models.Compiled.Failover.Peer.create(false, Reference.Models.Compiled.Failover.__default.NoBallot, false, BigInteger.Zero, false, false, false, 0L, Reference.Models.Compiled.Failover.__default.NoVote);
     } }
   }
 
@@ -778,24 +811,27 @@ namespace Reference.Models.Compiled.Failover {
     BigInteger dtor_epoch { get; }
     long dtor_zxid { get; }
     BigInteger dtor_candidate { get; }
+    BigInteger dtor_failures { get; }
     _IVote DowncastClone();
   }
   internal class Vote : _IVote {
     public readonly BigInteger _epoch;
     public readonly long _zxid;
     public readonly BigInteger _candidate;
-    public Vote(BigInteger epoch, long zxid, BigInteger candidate) {
+    public readonly BigInteger _failures;
+    public Vote(BigInteger epoch, long zxid, BigInteger candidate, BigInteger failures) {
       this._epoch = epoch;
       this._zxid = zxid;
       this._candidate = candidate;
+      this._failures = failures;
     }
     public _IVote DowncastClone() {
       if (this is _IVote dt) { return dt; }
-      return new Vote(_epoch, _zxid, _candidate);
+      return new Vote(_epoch, _zxid, _candidate, _failures);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Vote;
-      return oth != null && this._epoch == oth._epoch && this._zxid == oth._zxid && this._candidate == oth._candidate;
+      return oth != null && this._epoch == oth._epoch && this._zxid == oth._zxid && this._candidate == oth._candidate && this._failures == oth._failures;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -803,6 +839,7 @@ namespace Reference.Models.Compiled.Failover {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._zxid));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._candidate));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._failures));
       return (int) hash;
     }
     public override string ToString() {
@@ -813,10 +850,12 @@ namespace Reference.Models.Compiled.Failover {
       s += Dafny.Helpers.ToString(this._zxid);
       s += ", ";
       s += Dafny.Helpers.ToString(this._candidate);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._failures);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IVote theDefault = create(BigInteger.Zero, 0, BigInteger.Zero);
+    private static readonly Reference.Models.Compiled.Failover._IVote theDefault = create(BigInteger.Zero, 0, BigInteger.Zero, BigInteger.Zero);
     public static Reference.Models.Compiled.Failover._IVote Default() {
       return theDefault;
     }
@@ -824,11 +863,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IVote> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IVote create(BigInteger epoch, long zxid, BigInteger candidate) {
-      return new Vote(epoch, zxid, candidate);
+    public static _IVote create(BigInteger epoch, long zxid, BigInteger candidate, BigInteger failures) {
+      return new Vote(epoch, zxid, candidate, failures);
     }
-    public static _IVote create_Vote(BigInteger epoch, long zxid, BigInteger candidate) {
-      return create(epoch, zxid, candidate);
+    public static _IVote create_Vote(BigInteger epoch, long zxid, BigInteger candidate, BigInteger failures) {
+      return create(epoch, zxid, candidate, failures);
     }
     public bool is_Vote { get { return true; } }
     public BigInteger dtor_epoch {
@@ -844,6 +883,11 @@ namespace Reference.Models.Compiled.Failover {
     public BigInteger dtor_candidate {
       get {
         return this._candidate;
+      }
+    }
+    public BigInteger dtor_failures {
+      get {
+        return this._failures;
       }
     }
   }
@@ -1008,28 +1052,32 @@ namespace Reference.Models.Compiled.Failover {
     bool is_Ballot { get; }
     Reference.Models.Compiled.Failover._IStanding dtor_standing { get; }
     Reference.Models.Compiled.Failover._IVote dtor_vote { get; }
+    bool dtor_canVote { get; }
     _IBallot DowncastClone();
   }
   internal class Ballot : _IBallot {
     public readonly Reference.Models.Compiled.Failover._IStanding _standing;
     public readonly Reference.Models.Compiled.Failover._IVote _vote;
-    public Ballot(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote) {
+    public readonly bool _canVote;
+    public Ballot(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote, bool canVote) {
       this._standing = standing;
       this._vote = vote;
+      this._canVote = canVote;
     }
     public _IBallot DowncastClone() {
       if (this is _IBallot dt) { return dt; }
-      return new Ballot(_standing, _vote);
+      return new Ballot(_standing, _vote, _canVote);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Ballot;
-      return oth != null && object.Equals(this._standing, oth._standing) && object.Equals(this._vote, oth._vote);
+      return oth != null && object.Equals(this._standing, oth._standing) && object.Equals(this._vote, oth._vote) && this._canVote == oth._canVote;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 0;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._standing));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._vote));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._canVote));
       return (int) hash;
     }
     public override string ToString() {
@@ -1038,10 +1086,12 @@ namespace Reference.Models.Compiled.Failover {
       s += Dafny.Helpers.ToString(this._standing);
       s += ", ";
       s += Dafny.Helpers.ToString(this._vote);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._canVote);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IBallot theDefault = create(Reference.Models.Compiled.Failover.Standing.Default(), Reference.Models.Compiled.Failover.Vote.Default());
+    private static readonly Reference.Models.Compiled.Failover._IBallot theDefault = create(Reference.Models.Compiled.Failover.Standing.Default(), Reference.Models.Compiled.Failover.Vote.Default(), false);
     public static Reference.Models.Compiled.Failover._IBallot Default() {
       return theDefault;
     }
@@ -1049,11 +1099,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IBallot> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IBallot create(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote) {
-      return new Ballot(standing, vote);
+    public static _IBallot create(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote, bool canVote) {
+      return new Ballot(standing, vote, canVote);
     }
-    public static _IBallot create_Ballot(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote) {
-      return create(standing, vote);
+    public static _IBallot create_Ballot(Reference.Models.Compiled.Failover._IStanding standing, Reference.Models.Compiled.Failover._IVote vote, bool canVote) {
+      return create(standing, vote, canVote);
     }
     public bool is_Ballot { get { return true; } }
     public Reference.Models.Compiled.Failover._IStanding dtor_standing {
@@ -1064,6 +1114,11 @@ namespace Reference.Models.Compiled.Failover {
     public Reference.Models.Compiled.Failover._IVote dtor_vote {
       get {
         return this._vote;
+      }
+    }
+    public bool dtor_canVote {
+      get {
+        return this._canVote;
       }
     }
   }
@@ -1772,6 +1827,7 @@ namespace Reference.Models.Compiled.Failover {
     bool dtor_alive { get; }
     bool dtor_refused { get; }
     long dtor_position { get; }
+    Reference.Models.Compiled.Failover._IVote dtor_history { get; }
     _IPeer DowncastClone();
   }
   internal class Peer : _IPeer {
@@ -1783,7 +1839,8 @@ namespace Reference.Models.Compiled.Failover {
     public readonly bool _alive;
     public readonly bool _refused;
     public readonly long _position;
-    public Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position) {
+    public readonly Reference.Models.Compiled.Failover._IVote _history;
+    public Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position, Reference.Models.Compiled.Failover._IVote history) {
       this._linked = linked;
       this._ballot = ballot;
       this._steady = steady;
@@ -1792,14 +1849,15 @@ namespace Reference.Models.Compiled.Failover {
       this._alive = alive;
       this._refused = refused;
       this._position = position;
+      this._history = history;
     }
     public _IPeer DowncastClone() {
       if (this is _IPeer dt) { return dt; }
-      return new Peer(_linked, _ballot, _steady, _stage, _counts, _alive, _refused, _position);
+      return new Peer(_linked, _ballot, _steady, _stage, _counts, _alive, _refused, _position, _history);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Peer;
-      return oth != null && this._linked == oth._linked && object.Equals(this._ballot, oth._ballot) && this._steady == oth._steady && this._stage == oth._stage && this._counts == oth._counts && this._alive == oth._alive && this._refused == oth._refused && this._position == oth._position;
+      return oth != null && this._linked == oth._linked && object.Equals(this._ballot, oth._ballot) && this._steady == oth._steady && this._stage == oth._stage && this._counts == oth._counts && this._alive == oth._alive && this._refused == oth._refused && this._position == oth._position && object.Equals(this._history, oth._history);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -1812,6 +1870,7 @@ namespace Reference.Models.Compiled.Failover {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._alive));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._refused));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._position));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._history));
       return (int) hash;
     }
     public override string ToString() {
@@ -1832,10 +1891,12 @@ namespace Reference.Models.Compiled.Failover {
       s += Dafny.Helpers.ToString(this._refused);
       s += ", ";
       s += Dafny.Helpers.ToString(this._position);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._history);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IPeer theDefault = create(false, Reference.Models.Compiled.Failover.Ballot.Default(), false, BigInteger.Zero, false, false, false, 0);
+    private static readonly Reference.Models.Compiled.Failover._IPeer theDefault = create(false, Reference.Models.Compiled.Failover.Ballot.Default(), false, BigInteger.Zero, false, false, false, 0, Reference.Models.Compiled.Failover.Vote.Default());
     public static Reference.Models.Compiled.Failover._IPeer Default() {
       return theDefault;
     }
@@ -1843,11 +1904,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IPeer> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IPeer create(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position) {
-      return new Peer(linked, ballot, steady, stage, counts, alive, refused, position);
+    public static _IPeer create(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position, Reference.Models.Compiled.Failover._IVote history) {
+      return new Peer(linked, ballot, steady, stage, counts, alive, refused, position, history);
     }
-    public static _IPeer create_Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position) {
-      return create(linked, ballot, steady, stage, counts, alive, refused, position);
+    public static _IPeer create_Peer(bool linked, Reference.Models.Compiled.Failover._IBallot ballot, bool steady, BigInteger stage, bool counts, bool alive, bool refused, long position, Reference.Models.Compiled.Failover._IVote history) {
+      return create(linked, ballot, steady, stage, counts, alive, refused, position, history);
     }
     public bool is_Peer { get { return true; } }
     public bool dtor_linked {
@@ -1888,6 +1949,11 @@ namespace Reference.Models.Compiled.Failover {
     public long dtor_position {
       get {
         return this._position;
+      }
+    }
+    public Reference.Models.Compiled.Failover._IVote dtor_history {
+      get {
+        return this._history;
       }
     }
   }
@@ -2019,6 +2085,7 @@ namespace Reference.Models.Compiled.Failover {
     bool dtor_spent { get; }
     long dtor_last { get; }
     long dtor_committed { get; }
+    BigInteger dtor_gains { get; }
     _IServer DowncastClone();
   }
   internal class Server : _IServer {
@@ -2045,7 +2112,8 @@ namespace Reference.Models.Compiled.Failover {
     public readonly bool _spent;
     public readonly long _last;
     public readonly long _committed;
-    public Server(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed) {
+    public readonly BigInteger _gains;
+    public Server(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed, BigInteger gains) {
       this._self = self;
       this._voters = voters;
       this._changing = changing;
@@ -2069,14 +2137,15 @@ namespace Reference.Models.Compiled.Failover {
       this._spent = spent;
       this._last = last;
       this._committed = committed;
+      this._gains = gains;
     }
     public _IServer DowncastClone() {
       if (this is _IServer dt) { return dt; }
-      return new Server(_self, _voters, _changing, _observes, _patience, _peers, _role, _stage, _vote, _own, _silence, _settling, _backsOff, _hasVote, _stalled, _writes, _awaited, _epoch, _recent, _copies, _spent, _last, _committed);
+      return new Server(_self, _voters, _changing, _observes, _patience, _peers, _role, _stage, _vote, _own, _silence, _settling, _backsOff, _hasVote, _stalled, _writes, _awaited, _epoch, _recent, _copies, _spent, _last, _committed, _gains);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Server;
-      return oth != null && this._self == oth._self && object.Equals(this._voters, oth._voters) && this._changing == oth._changing && this._observes == oth._observes && this._patience == oth._patience && object.Equals(this._peers, oth._peers) && object.Equals(this._role, oth._role) && this._stage == oth._stage && object.Equals(this._vote, oth._vote) && object.Equals(this._own, oth._own) && this._silence == oth._silence && this._settling == oth._settling && this._backsOff == oth._backsOff && this._hasVote == oth._hasVote && this._stalled == oth._stalled && this._writes == oth._writes && this._awaited == oth._awaited && this._epoch == oth._epoch && object.Equals(this._recent, oth._recent) && this._copies == oth._copies && this._spent == oth._spent && this._last == oth._last && this._committed == oth._committed;
+      return oth != null && this._self == oth._self && object.Equals(this._voters, oth._voters) && this._changing == oth._changing && this._observes == oth._observes && this._patience == oth._patience && object.Equals(this._peers, oth._peers) && object.Equals(this._role, oth._role) && this._stage == oth._stage && object.Equals(this._vote, oth._vote) && object.Equals(this._own, oth._own) && this._silence == oth._silence && this._settling == oth._settling && this._backsOff == oth._backsOff && this._hasVote == oth._hasVote && this._stalled == oth._stalled && this._writes == oth._writes && this._awaited == oth._awaited && this._epoch == oth._epoch && object.Equals(this._recent, oth._recent) && this._copies == oth._copies && this._spent == oth._spent && this._last == oth._last && this._committed == oth._committed && this._gains == oth._gains;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -2104,6 +2173,7 @@ namespace Reference.Models.Compiled.Failover {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._spent));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._last));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._committed));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._gains));
       return (int) hash;
     }
     public override string ToString() {
@@ -2154,10 +2224,12 @@ namespace Reference.Models.Compiled.Failover {
       s += Dafny.Helpers.ToString(this._last);
       s += ", ";
       s += Dafny.Helpers.ToString(this._committed);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._gains);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._IServer theDefault = create(BigInteger.Zero, Dafny.Set<BigInteger>.Empty, false, false, BigInteger.Zero, Dafny.Sequence<Reference.Models.Compiled.Failover._IPeer>.Empty, Reference.Models.Compiled.Failover.Role.Default(), BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), Reference.Models.Compiled.Failover.Vote.Default(), BigInteger.Zero, false, false, false, false, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), false, false, 0, 0);
+    private static readonly Reference.Models.Compiled.Failover._IServer theDefault = create(BigInteger.Zero, Dafny.Set<BigInteger>.Empty, false, false, BigInteger.Zero, Dafny.Sequence<Reference.Models.Compiled.Failover._IPeer>.Empty, Reference.Models.Compiled.Failover.Role.Default(), BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), Reference.Models.Compiled.Failover.Vote.Default(), BigInteger.Zero, false, false, false, false, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Failover.Vote.Default(), false, false, 0, 0, BigInteger.Zero);
     public static Reference.Models.Compiled.Failover._IServer Default() {
       return theDefault;
     }
@@ -2165,11 +2237,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IServer> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IServer create(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed) {
-      return new Server(self, voters, changing, observes, patience, peers, role, stage, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, recent, copies, spent, last, committed);
+    public static _IServer create(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed, BigInteger gains) {
+      return new Server(self, voters, changing, observes, patience, peers, role, stage, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, recent, copies, spent, last, committed, gains);
     }
-    public static _IServer create_Server(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed) {
-      return create(self, voters, changing, observes, patience, peers, role, stage, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, recent, copies, spent, last, committed);
+    public static _IServer create_Server(BigInteger self, Dafny.ISet<BigInteger> voters, bool changing, bool observes, BigInteger patience, Dafny.ISequence<Reference.Models.Compiled.Failover._IPeer> peers, Reference.Models.Compiled.Failover._IRole role, BigInteger stage, Reference.Models.Compiled.Failover._IVote vote, Reference.Models.Compiled.Failover._IVote own, BigInteger silence, bool settling, bool backsOff, bool hasVote, bool stalled, BigInteger writes, BigInteger awaited, BigInteger epoch, Reference.Models.Compiled.Failover._IVote recent, bool copies, bool spent, long last, long committed, BigInteger gains) {
+      return create(self, voters, changing, observes, patience, peers, role, stage, vote, own, silence, settling, backsOff, hasVote, stalled, writes, awaited, epoch, recent, copies, spent, last, committed, gains);
     }
     public bool is_Server { get { return true; } }
     public BigInteger dtor_self {
@@ -2285,6 +2357,11 @@ namespace Reference.Models.Compiled.Failover {
     public long dtor_committed {
       get {
         return this._committed;
+      }
+    }
+    public BigInteger dtor_gains {
+      get {
+        return this._gains;
       }
     }
   }
@@ -2846,12 +2923,13 @@ namespace Reference.Models.Compiled.Failover {
   }
 
   internal interface _IGroup {
-    bool is_Linked { get; }
+    bool is_Hopeful { get; }
     bool is_Able { get; }
     bool is_Supporters { get; }
     bool is_Steady { get; }
     bool is_Backers { get; }
     bool is_Willing { get; }
+    bool is_Covered { get; }
     bool is_AtStage { get; }
     bool is_Alive { get; }
     bool is_Uncommitted { get; }
@@ -2861,7 +2939,7 @@ namespace Reference.Models.Compiled.Failover {
   internal abstract class Group : _IGroup {
     public Group() {
     }
-    private static readonly Reference.Models.Compiled.Failover._IGroup theDefault = create_Linked();
+    private static readonly Reference.Models.Compiled.Failover._IGroup theDefault = create_Hopeful();
     public static Reference.Models.Compiled.Failover._IGroup Default() {
       return theDefault;
     }
@@ -2869,8 +2947,8 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._IGroup> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IGroup create_Linked() {
-      return new Group_Linked();
+    public static _IGroup create_Hopeful() {
+      return new Group_Hopeful();
     }
     public static _IGroup create_Able() {
       return new Group_Able();
@@ -2887,6 +2965,9 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGroup create_Willing() {
       return new Group_Willing();
     }
+    public static _IGroup create_Covered() {
+      return new Group_Covered();
+    }
     public static _IGroup create_AtStage(BigInteger stage) {
       return new Group_AtStage(stage);
     }
@@ -2896,12 +2977,13 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGroup create_Uncommitted() {
       return new Group_Uncommitted();
     }
-    public bool is_Linked { get { return this is Group_Linked; } }
+    public bool is_Hopeful { get { return this is Group_Hopeful; } }
     public bool is_Able { get { return this is Group_Able; } }
     public bool is_Supporters { get { return this is Group_Supporters; } }
     public bool is_Steady { get { return this is Group_Steady; } }
     public bool is_Backers { get { return this is Group_Backers; } }
     public bool is_Willing { get { return this is Group_Willing; } }
+    public bool is_Covered { get { return this is Group_Covered; } }
     public bool is_AtStage { get { return this is Group_AtStage; } }
     public bool is_Alive { get { return this is Group_Alive; } }
     public bool is_Uncommitted { get { return this is Group_Uncommitted; } }
@@ -2913,15 +2995,15 @@ namespace Reference.Models.Compiled.Failover {
     }
     public abstract _IGroup DowncastClone();
   }
-  internal class Group_Linked : Group {
-    public Group_Linked() : base() {
+  internal class Group_Hopeful : Group {
+    public Group_Hopeful() : base() {
     }
     public override _IGroup DowncastClone() {
       if (this is _IGroup dt) { return dt; }
-      return new Group_Linked();
+      return new Group_Hopeful();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Group_Linked;
+      var oth = other as Reference.Models.Compiled.Failover.Group_Hopeful;
       return oth != null;
     }
     public override int GetHashCode() {
@@ -2930,7 +3012,7 @@ namespace Reference.Models.Compiled.Failover {
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Group.Linked";
+      string s = "Failover.Group.Hopeful";
       return s;
     }
   }
@@ -3039,6 +3121,27 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
+  internal class Group_Covered : Group {
+    public Group_Covered() : base() {
+    }
+    public override _IGroup DowncastClone() {
+      if (this is _IGroup dt) { return dt; }
+      return new Group_Covered();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Group_Covered;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 6;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Group.Covered";
+      return s;
+    }
+  }
   internal class Group_AtStage : Group {
     public readonly BigInteger _stage;
     public Group_AtStage(BigInteger stage) : base() {
@@ -3054,7 +3157,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 6;
+      hash = ((hash << 5) + hash) + 7;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._stage));
       return (int) hash;
     }
@@ -3079,7 +3182,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 7;
+      hash = ((hash << 5) + hash) + 8;
       return (int) hash;
     }
     public override string ToString() {
@@ -3100,7 +3203,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 8;
+      hash = ((hash << 5) + hash) + 9;
       return (int) hash;
     }
     public override string ToString() {
@@ -3152,8 +3255,11 @@ namespace Reference.Models.Compiled.Failover {
     bool is_ChoosesALaterEpoch { get; }
     bool is_CountsVoters { get; }
     bool is_AnnouncesItsVote { get; }
+    bool is_ClaimsNoVote { get; }
+    bool is_GainsItsVote { get; }
+    bool is_KeepsItsRank { get; }
     bool is_CountsPromises { get; }
-    bool is_NotesTheMostRecent { get; }
+    bool is_NotesHistories { get; }
     bool is_CopiesForAReason { get; }
     bool is_AsksForHistory { get; }
     bool is_SendsItsHistory { get; }
@@ -3316,11 +3422,20 @@ namespace Reference.Models.Compiled.Failover {
     public static _IGuard create_AnnouncesItsVote() {
       return new Guard_AnnouncesItsVote();
     }
+    public static _IGuard create_ClaimsNoVote() {
+      return new Guard_ClaimsNoVote();
+    }
+    public static _IGuard create_GainsItsVote() {
+      return new Guard_GainsItsVote();
+    }
+    public static _IGuard create_KeepsItsRank() {
+      return new Guard_KeepsItsRank();
+    }
     public static _IGuard create_CountsPromises() {
       return new Guard_CountsPromises();
     }
-    public static _IGuard create_NotesTheMostRecent() {
-      return new Guard_NotesTheMostRecent();
+    public static _IGuard create_NotesHistories() {
+      return new Guard_NotesHistories();
     }
     public static _IGuard create_CopiesForAReason() {
       return new Guard_CopiesForAReason();
@@ -3433,8 +3548,11 @@ namespace Reference.Models.Compiled.Failover {
     public bool is_ChoosesALaterEpoch { get { return this is Guard_ChoosesALaterEpoch; } }
     public bool is_CountsVoters { get { return this is Guard_CountsVoters; } }
     public bool is_AnnouncesItsVote { get { return this is Guard_AnnouncesItsVote; } }
+    public bool is_ClaimsNoVote { get { return this is Guard_ClaimsNoVote; } }
+    public bool is_GainsItsVote { get { return this is Guard_GainsItsVote; } }
+    public bool is_KeepsItsRank { get { return this is Guard_KeepsItsRank; } }
     public bool is_CountsPromises { get { return this is Guard_CountsPromises; } }
-    public bool is_NotesTheMostRecent { get { return this is Guard_NotesTheMostRecent; } }
+    public bool is_NotesHistories { get { return this is Guard_NotesHistories; } }
     public bool is_CopiesForAReason { get { return this is Guard_CopiesForAReason; } }
     public bool is_AsksForHistory { get { return this is Guard_AsksForHistory; } }
     public bool is_SendsItsHistory { get { return this is Guard_SendsItsHistory; } }
@@ -3502,8 +3620,11 @@ namespace Reference.Models.Compiled.Failover {
         yield return Guard.create_ChoosesALaterEpoch();
         yield return Guard.create_CountsVoters();
         yield return Guard.create_AnnouncesItsVote();
+        yield return Guard.create_ClaimsNoVote();
+        yield return Guard.create_GainsItsVote();
+        yield return Guard.create_KeepsItsRank();
         yield return Guard.create_CountsPromises();
-        yield return Guard.create_NotesTheMostRecent();
+        yield return Guard.create_NotesHistories();
         yield return Guard.create_CopiesForAReason();
         yield return Guard.create_AsksForHistory();
         yield return Guard.create_SendsItsHistory();
@@ -4413,6 +4534,69 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
+  internal class Guard_ClaimsNoVote : Guard {
+    public Guard_ClaimsNoVote() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_ClaimsNoVote();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_ClaimsNoVote;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 42;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.ClaimsNoVote";
+      return s;
+    }
+  }
+  internal class Guard_GainsItsVote : Guard {
+    public Guard_GainsItsVote() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_GainsItsVote();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_GainsItsVote;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 43;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.GainsItsVote";
+      return s;
+    }
+  }
+  internal class Guard_KeepsItsRank : Guard {
+    public Guard_KeepsItsRank() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_KeepsItsRank();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Failover.Guard_KeepsItsRank;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 44;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Failover.Guard.KeepsItsRank";
+      return s;
+    }
+  }
   internal class Guard_CountsPromises : Guard {
     public Guard_CountsPromises() : base() {
     }
@@ -4426,7 +4610,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 42;
+      hash = ((hash << 5) + hash) + 45;
       return (int) hash;
     }
     public override string ToString() {
@@ -4434,24 +4618,24 @@ namespace Reference.Models.Compiled.Failover {
       return s;
     }
   }
-  internal class Guard_NotesTheMostRecent : Guard {
-    public Guard_NotesTheMostRecent() : base() {
+  internal class Guard_NotesHistories : Guard {
+    public Guard_NotesHistories() : base() {
     }
     public override _IGuard DowncastClone() {
       if (this is _IGuard dt) { return dt; }
-      return new Guard_NotesTheMostRecent();
+      return new Guard_NotesHistories();
     }
     public override bool Equals(object other) {
-      var oth = other as Reference.Models.Compiled.Failover.Guard_NotesTheMostRecent;
+      var oth = other as Reference.Models.Compiled.Failover.Guard_NotesHistories;
       return oth != null;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 43;
+      hash = ((hash << 5) + hash) + 46;
       return (int) hash;
     }
     public override string ToString() {
-      string s = "Failover.Guard.NotesTheMostRecent";
+      string s = "Failover.Guard.NotesHistories";
       return s;
     }
   }
@@ -4468,7 +4652,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 44;
+      hash = ((hash << 5) + hash) + 47;
       return (int) hash;
     }
     public override string ToString() {
@@ -4489,7 +4673,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 45;
+      hash = ((hash << 5) + hash) + 48;
       return (int) hash;
     }
     public override string ToString() {
@@ -4510,7 +4694,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 46;
+      hash = ((hash << 5) + hash) + 49;
       return (int) hash;
     }
     public override string ToString() {
@@ -4531,7 +4715,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 47;
+      hash = ((hash << 5) + hash) + 50;
       return (int) hash;
     }
     public override string ToString() {
@@ -4552,7 +4736,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 48;
+      hash = ((hash << 5) + hash) + 51;
       return (int) hash;
     }
     public override string ToString() {
@@ -4573,7 +4757,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 49;
+      hash = ((hash << 5) + hash) + 52;
       return (int) hash;
     }
     public override string ToString() {
@@ -4594,7 +4778,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 50;
+      hash = ((hash << 5) + hash) + 53;
       return (int) hash;
     }
     public override string ToString() {
@@ -4615,7 +4799,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 51;
+      hash = ((hash << 5) + hash) + 54;
       return (int) hash;
     }
     public override string ToString() {
@@ -4636,7 +4820,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 52;
+      hash = ((hash << 5) + hash) + 55;
       return (int) hash;
     }
     public override string ToString() {
@@ -4657,7 +4841,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 53;
+      hash = ((hash << 5) + hash) + 56;
       return (int) hash;
     }
     public override string ToString() {
@@ -4678,7 +4862,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 54;
+      hash = ((hash << 5) + hash) + 57;
       return (int) hash;
     }
     public override string ToString() {
@@ -4699,7 +4883,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 55;
+      hash = ((hash << 5) + hash) + 58;
       return (int) hash;
     }
     public override string ToString() {
@@ -4720,7 +4904,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 56;
+      hash = ((hash << 5) + hash) + 59;
       return (int) hash;
     }
     public override string ToString() {
@@ -4741,7 +4925,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 57;
+      hash = ((hash << 5) + hash) + 60;
       return (int) hash;
     }
     public override string ToString() {
@@ -4762,7 +4946,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 58;
+      hash = ((hash << 5) + hash) + 61;
       return (int) hash;
     }
     public override string ToString() {
@@ -4783,7 +4967,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 59;
+      hash = ((hash << 5) + hash) + 62;
       return (int) hash;
     }
     public override string ToString() {
@@ -4804,7 +4988,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 60;
+      hash = ((hash << 5) + hash) + 63;
       return (int) hash;
     }
     public override string ToString() {
@@ -4825,7 +5009,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 61;
+      hash = ((hash << 5) + hash) + 64;
       return (int) hash;
     }
     public override string ToString() {
@@ -4846,7 +5030,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 62;
+      hash = ((hash << 5) + hash) + 65;
       return (int) hash;
     }
     public override string ToString() {
@@ -4867,7 +5051,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 63;
+      hash = ((hash << 5) + hash) + 66;
       return (int) hash;
     }
     public override string ToString() {
@@ -4888,7 +5072,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 64;
+      hash = ((hash << 5) + hash) + 67;
       return (int) hash;
     }
     public override string ToString() {
@@ -4909,7 +5093,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 65;
+      hash = ((hash << 5) + hash) + 68;
       return (int) hash;
     }
     public override string ToString() {
@@ -4930,7 +5114,7 @@ namespace Reference.Models.Compiled.Failover {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 66;
+      hash = ((hash << 5) + hash) + 69;
       return (int) hash;
     }
     public override string ToString() {
@@ -4949,6 +5133,7 @@ namespace Reference.Models.Compiled.Failover {
     BigInteger dtor_heartbeat { get; }
     BigInteger dtor_init { get; }
     BigInteger dtor_sync { get; }
+    BigInteger dtor_transfer { get; }
     _ITimes DowncastClone();
   }
   internal class Times : _ITimes {
@@ -4960,7 +5145,8 @@ namespace Reference.Models.Compiled.Failover {
     public readonly BigInteger _heartbeat;
     public readonly BigInteger _init;
     public readonly BigInteger _sync;
-    public Times(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync) {
+    public readonly BigInteger _transfer;
+    public Times(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync, BigInteger transfer) {
       this._message = message;
       this._write = write;
       this._reopen = reopen;
@@ -4969,14 +5155,15 @@ namespace Reference.Models.Compiled.Failover {
       this._heartbeat = heartbeat;
       this._init = init;
       this._sync = sync;
+      this._transfer = transfer;
     }
     public _ITimes DowncastClone() {
       if (this is _ITimes dt) { return dt; }
-      return new Times(_message, _write, _reopen, _resend, _settle, _heartbeat, _init, _sync);
+      return new Times(_message, _write, _reopen, _resend, _settle, _heartbeat, _init, _sync, _transfer);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Failover.Times;
-      return oth != null && this._message == oth._message && this._write == oth._write && this._reopen == oth._reopen && this._resend == oth._resend && this._settle == oth._settle && this._heartbeat == oth._heartbeat && this._init == oth._init && this._sync == oth._sync;
+      return oth != null && this._message == oth._message && this._write == oth._write && this._reopen == oth._reopen && this._resend == oth._resend && this._settle == oth._settle && this._heartbeat == oth._heartbeat && this._init == oth._init && this._sync == oth._sync && this._transfer == oth._transfer;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -4989,6 +5176,7 @@ namespace Reference.Models.Compiled.Failover {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._heartbeat));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._init));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._sync));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._transfer));
       return (int) hash;
     }
     public override string ToString() {
@@ -5009,10 +5197,12 @@ namespace Reference.Models.Compiled.Failover {
       s += Dafny.Helpers.ToString(this._init);
       s += ", ";
       s += Dafny.Helpers.ToString(this._sync);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._transfer);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Failover._ITimes theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
+    private static readonly Reference.Models.Compiled.Failover._ITimes theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
     public static Reference.Models.Compiled.Failover._ITimes Default() {
       return theDefault;
     }
@@ -5020,11 +5210,11 @@ namespace Reference.Models.Compiled.Failover {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Failover._ITimes> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _ITimes create(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync) {
-      return new Times(message, write, reopen, resend, settle, heartbeat, init, sync);
+    public static _ITimes create(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync, BigInteger transfer) {
+      return new Times(message, write, reopen, resend, settle, heartbeat, init, sync, transfer);
     }
-    public static _ITimes create_Times(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync) {
-      return create(message, write, reopen, resend, settle, heartbeat, init, sync);
+    public static _ITimes create_Times(BigInteger message, BigInteger write, BigInteger reopen, BigInteger resend, BigInteger settle, BigInteger heartbeat, BigInteger init, BigInteger sync, BigInteger transfer) {
+      return create(message, write, reopen, resend, settle, heartbeat, init, sync, transfer);
     }
     public bool is_Times { get { return true; } }
     public BigInteger dtor_message {
@@ -5065,6 +5255,11 @@ namespace Reference.Models.Compiled.Failover {
     public BigInteger dtor_sync {
       get {
         return this._sync;
+      }
+    }
+    public BigInteger dtor_transfer {
+      get {
+        return this._transfer;
       }
     }
   }

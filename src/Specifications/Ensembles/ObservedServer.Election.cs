@@ -19,6 +19,9 @@ internal sealed partial class ObservedServer
     /// <summary>When the server last stepped down as leader.</summary>
     private long? _steppedDownMs;
 
+    /// <summary>The peers whose links have broken since the server started.</summary>
+    private ImmutableSortedSet<NodeId> _lost = [];
+
     /// <summary>Whether this server and all others have said that they never accepted an epoch.</summary>
     private bool IsNew => Written.AcceptedEpoch == 0
         && Links.Values.Count(link => link.IsMember && link.Heard?.HasAcceptedEpoch == false)
@@ -27,14 +30,15 @@ internal sealed partial class ObservedServer
     /// <summary>An observer without a leader must say that it can't be elected.</summary>
     private Standing Stands => State.Leader is null && !IsMember(Self) ? Standing.Joining : State.Standing;
 
-    private Vote OwnVote => new(Self, Written.CurrentEpoch, Log.Last);
+    private Vote OwnVote => new(Self, Written.CurrentEpoch, Log.Last) { Failures = State.Failures };
 
     private bool CouldLead => Stands == Standing.Looking && State.Vote == OwnVote && IsQuorumWith(Supports);
 
     private bool AllVotersSupport =>
         Links.Values.All(link => !link.IsMember || Supports(link) || link.Heard?.Standing == Standing.Joining);
 
-    private static (int, Zxid, NodeId) RankOf(Vote vote) => (vote.CurrentEpoch, vote.LastZxid, vote.Candidate);
+    private static (bool, int, int, Zxid, NodeId) RankOf(Vote vote) =>
+        (!vote.IsBlank, -vote.Failures, vote.CurrentEpoch, vote.LastZxid, vote.Candidate);
 
     private bool Supports(Dialog link) => (link.Heard?.Standing, link.Heard?.Vote) == (Standing.Looking, State.Vote);
 
@@ -45,17 +49,21 @@ internal sealed partial class ObservedServer
     private void CheckElection()
     {
         if (HasLeft && Last.Before.Leader == Self) _steppedDownMs = NowMs;
+        Require(Spreads, Links.Values.All(link => link.Follows || link.Said?.CanVote == HasVote));
         Require(Spreads, Links.Values.All(l => l.Follows || (l.Said?.Vote, l.Said?.Standing) == (State.Vote, Stands)));
         if (HasJoined) CheckMandate();
         if (Last.Input is Received { Message: Notification m } r && Links.ContainsKey(r.From)) CheckAnswer(r.From, m);
         if (State.Leader is not null) return;
 
-        Require(Decides, !(CouldLead && AllVotersSupport && _steppedDownMs is null)
+        Require(Decides, !(CouldLead && AllVotersSupport && _steppedDownMs is null && _lost.IsEmpty)
             && (HasVote != Written.HasVote || !VotesForThemselves(Standing.Leading).Any()));
         if (Stands != Standing.Looking) return;
 
         var candidates = VotesForThemselves(Standing.Looking);
-        if (IsQuorumWith(link => link.Heard?.Standing != Standing.Joining)) candidates = candidates.Append(OwnVote);
+        // A peer that has yet to speak on a reopened link may be counted or not.
+        if (IsQuorumWith(link => link.Heard is { } m ? m is { Standing: not Standing.Joining, CanVote: true }
+            : !link.IsReopened || State.Vote == OwnVote))
+            candidates = candidates.Append(OwnVote);
         Require(Truthful, State.Vote.IsBlank ? State.Vote.Candidate == Self : candidates.Contains(State.Vote));
         Require(Climbs, candidates.All(vote => vote.IsBlank || RankOf(vote).CompareTo(RankOf(State.Vote)) <= 0));
     }
@@ -65,7 +73,8 @@ internal sealed partial class ObservedServer
         Require(Elected, State.Leader != Self || IsQuorumWith(link => link.Votes || Supports(link)));
         if (HasLeft || HasJoined || heard.Standing is not (Standing.Looking or Standing.Joining)) return;
 
-        var isOverrated = heard.Vote.Candidate == Self && RankOf(heard.Vote).CompareTo(RankOf(OwnVote)) > 0;
+        var isOverrated = heard.Vote.Candidate == Self
+            && RankOf(heard.Vote with { Failures = State.Failures }).CompareTo(RankOf(OwnVote)) > 0;
         var round = Links[from].Said!.Round;
         var asksAgain = Links[from].HeardBefore is { } last
             && (last.Round != heard.Round || (last.Vote, last.Standing) == (heard.Vote, heard.Standing));

@@ -34,7 +34,7 @@ internal sealed partial class ObservedServer
 
     private bool IsTrue(NodeId to, Dialog link, Message message) => message switch
     {
-        Notification m => m.HasAcceptedEpoch == Written.AcceptedEpoch > 0
+        Notification m => m.HasAcceptedEpoch == Written.AcceptedEpoch > 0 && m.CanVote == HasVote
             && (m.Standing != Standing.Following || m.Vote.Candidate != to),
         CEpoch m => (m.AcceptedEpoch, m.HasVote) == (Written.AcceptedEpoch, HasVote),
         NewEpoch m => m.Epoch == Disk.AcceptedEpoch && (link.IsMember ? m.Epoch >= link.Accepted : Service.Serves),
@@ -111,7 +111,7 @@ internal sealed partial class ObservedServer
     {
         AlarmFired => HasWaitedLongEnough(),
         Received { Message: Notification } => !IsQuorumWith(link => link.Votes),
-        Disconnected or Connected => !IsQuorumWith(link => link.Votes)
+        Disconnected or Connected => !IsQuorumWith(link => link.Votes && (link.HasEntered || !link.IsReopened))
             || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(MayPromise),
         Received { Message: CEpoch m } =>
             m.AcceptedEpoch > Last.Before.Epoch && m.AcceptedEpoch == State.Durable.AcceptedEpoch,

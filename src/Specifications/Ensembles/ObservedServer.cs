@@ -104,9 +104,13 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         {
             case Received r: return TryReceive(r.From, r.Message);
             case Connected c when c.Peer == Self: return false;
-            case Connected c: Links = Links.SetItem(c.Peer, new(NowMs, NowMs, NowMs, IsMember(c.Peer))); break;
+            case Connected c:
+                if (Links.ContainsKey(c.Peer)) _lost = _lost.Add(c.Peer);
+                var opened = new Dialog(NowMs, NowMs, NowMs, IsMember(c.Peer)) { IsReopened = _lost.Contains(c.Peer) };
+                Links = Links.SetItem(c.Peer, opened);
+                break;
             case Disconnected d when !Links.ContainsKey(d.Peer): return false;
-            case Disconnected d: Links = Links.Remove(d.Peer); break;
+            case Disconnected d: (Links, _lost) = (Links.Remove(d.Peer), _lost.Add(d.Peer)); break;
             case Persisted p: _node = _node.AfterWrites(p.Count); break;
             case AlarmFired a: _alarms = _alarms.RemoveAll(set => set.Alarm == a.Alarm); break;
             case Proposed: return Service.Serves && Last.Before.Leader == Self;

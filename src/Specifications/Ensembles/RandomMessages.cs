@@ -26,6 +26,7 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
             ? sender
             : dice.AnyIn(setup.Members);
         var vote = new Vote(candidate, dice.NumberNear(_state.Vote.CurrentEpoch), dice.ZxidNear(_state.Vote.LastZxid));
+        if (dice.OneIn(4)) vote = vote with { Failures = dice.NumberNear(_state.Failures) };
         if (standing == Standing.Looking && dice.OneIn(8)) vote = Vote.Blank(sender);
         return Ballot(vote, dice.NumberNear(_state.Round, min: 1), standing);
     }
@@ -48,6 +49,7 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
         new(vote, round, setup.Members.Contains(sender) || standing == Standing.Following ? standing : Standing.Joining)
         {
             HasAcceptedEpoch = dice.OneIn(2),
+            CanVote = standing is Standing.Looking or Standing.Leading || dice.OneIn(2),
             Members = new(setup.Members),
         };
 

@@ -45,11 +45,7 @@ public static class ZabCodec
         var kind = reader.ReadInt32();
         return kind switch
         {
-            1 or 16 => new Notification(ReadVote(ref reader), reader.ReadInt32(), (Standing)reader.ReadInt32())
-            {
-                HasAcceptedEpoch = reader.ReadBoolean(),
-                Members = kind == 16 ? MemberConfigCodec.Read(ref reader) : null,
-            },
+            1 or 16 => ReadNotification(ref reader, hasMembers: kind == 16),
             2 => new CEpoch(reader.ReadInt32()) { HasVote = reader.ReadBoolean() },
             3 => new NewEpoch(reader.ReadInt32()),
             4 => new AckEpoch(reader.ReadBoolean(), reader.ReadInt32(), reader.ReadZxid(), ReadZxids(ref reader)),
@@ -81,6 +77,9 @@ public static class ZabCodec
                 writer.Write((int)m.Standing);
                 writer.Write(m.HasAcceptedEpoch);
                 if (m.Members is not null) MemberConfigCodec.Write(ref writer, m.Members);
+                if (m.CanVote is not { } canVote) break;
+                writer.Write(canVote);
+                writer.Write(m.Vote.Failures);
                 break;
             case Propose { Txn.Members: { } members } m:
                 writer.Write(17);
@@ -146,6 +145,19 @@ public static class ZabCodec
         writer.Write(vote.Candidate.Value);
         writer.Write(vote.CurrentEpoch);
         writer.Write(vote.LastZxid);
+    }
+
+    /// <summary>Older releases neither write the last two values, nor look for them.</summary>
+    private static Notification ReadNotification(ref MessagePackReader reader, bool hasMembers)
+    {
+        var m = new Notification(ReadVote(ref reader), reader.ReadInt32(), (Standing)reader.ReadInt32())
+        {
+            HasAcceptedEpoch = reader.ReadBoolean(),
+            Members = hasMembers ? MemberConfigCodec.Read(ref reader) : null,
+        };
+        return reader.End || reader.NextMessagePackType != MessagePackType.Boolean
+            ? m
+            : m with { CanVote = reader.ReadBoolean(), Vote = m.Vote with { Failures = reader.ReadInt32() } };
     }
 
     private static Vote ReadVote(ref MessagePackReader reader) =>

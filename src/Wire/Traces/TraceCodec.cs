@@ -74,6 +74,8 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(11, typeof(ConsumerHeartbeatReceived), nameof(ConsumerHeartbeatReceived.RegexError))]
 [AddedInFormat(12, typeof(CommittedOffset), nameof(CommittedOffset.ExpiresMs))]
 [AddedInFormat(12, typeof(Settings), nameof(Settings.MaxTransactionBytes))]
+[AddedInFormat(13, typeof(Zab.Notification), nameof(Zab.Notification.CanVote))]
+[AddedInFormat(13, typeof(Zab.Vote), nameof(Zab.Vote.Failures))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -88,7 +88,7 @@ public static class WorldCatalog
     internal static IEnumerable<WorldEntry> Others =>
     [
         .. ConsumerWorlds.Walked, .. SmallCoreWorlds.Walked, HalfDeadWorlds.Disks, GateWorlds.Logins,
-        LoginWorlds.Plain, LoginWorlds.Scram, LoginWorlds.Bearer, .. ProgressChecks.Recoveries,
+        LoginWorlds.Plain, LoginWorlds.Scram, LoginWorlds.Bearer, FailoverWorlds.Sick, .. ProgressChecks.Recoveries,
     ];
 
     /// <summary>Returns the simulation that has the given name, or null if there is none.</summary>

@@ -62,6 +62,9 @@ public class FastLeaderElection(PeerSettings settings) : Peer(settings), IModelE
     protected override Step Leave(NodeState s, string why) =>
         base.Leave(s with { Round = s.Round + 1, Ballots = s.Ballots.Clear() }, why);
 
+    /// <summary>Failures don't lower a server's rank.</summary>
+    protected override Vote OwnVote(NodeState s) => base.OwnVote(s) with { Failures = 0 };
+
     /// <summary>A leader never copies a follower's history.</summary>
     protected override bool MayCatchUpWith(NodeState s, NodeId follower) => false;
 }

@@ -43,6 +43,10 @@ public static class Healing
     /// <remarks>This is the length of <c>MaxTimeouts</c> election timeouts on the slowest clock.</remarks>
     public const int MaxRounds = MaxTimeouts * (RoundsPerTimeout + 1);
 
+    /// <summary>A server with failures lets a less recent one win, which may need two more elections to catch up.
+    /// </summary>
+    private const int CatchUpRounds = 4 * (RoundsPerTimeout + 1);
+
     private static readonly int Deliver = Kind("deliver"), Persist = Kind("persist"), Connect = Kind("connect"),
         Propose = Kind("propose"), Fire = Kind("ring"), Restart = Kind("restart"), SnapDone = Kind("snapshot done");
 
@@ -106,6 +110,7 @@ public static class Healing
         private readonly List<HealingStep> _steps = [];
         private readonly int[] _pace, _due;
         private readonly List<Move> _round = [];
+        private bool _hasFailures;
         private ZabWorld _world;
         private Draws _draws;
         private int _now, _longAlarms, _events;
@@ -145,6 +150,7 @@ public static class Healing
             f.Add(_world.Observed);
             f.Add(_world.Setup.Proposals);
             f.Add(_now);
+            f.Add(_hasFailures);
             f.Add(_testWrite?.Epoch ?? -1);
             f.Add(_testWrite?.Zxid.Value ?? -1);
             for (var at = 0; at < _due.Length; at++)
@@ -162,6 +168,8 @@ public static class Healing
                 _trail?.Add($"round {_now}");
                 foreach (var move in round) Do(move);
                 foreach (var move in DueAlarms()) Do(move);
+                if (!_hasFailures && _world.Servers.Any(server => server.State?.Failures > 0))
+                    (_hasFailures, limit) = (true, limit + CatchUpRounds);
                 if (_world.Broken is null && isKnownToHeal?.Invoke() is true)
                     return new(_now, _longAlarms, null, [], _world);
             }

@@ -35,6 +35,7 @@ internal sealed class ServerRenaming(int[] places)
             {
                 Learners = [.. term.Learners.Select(l => l with { Id = Of(l.Id) }).OrderBy(l => l.Id.Value)],
                 Promises = ImmutableArray.CreateRange(term.Promises, Of).Sort(),
+                Ahead = [.. term.Ahead.Select(history => history with { Candidate = Of(history.Candidate) })],
                 MostRecent = term.MostRecent is { } best ? best with { Candidate = Of(best.Candidate) } : null,
                 Acks = ImmutableArray.CreateRange(term.Acks, Of).Sort(),
             },

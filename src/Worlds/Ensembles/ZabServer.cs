@@ -213,6 +213,8 @@ public sealed partial record ZabServer(
             Settling = false,
             SteadyVoters = [],
             IsBackingOff = false,
+            Failures = 0,
+            Dropouts = [],
             Ballots = ImmutableSortedDictionary<NodeId, Notification>.Empty,
             Vote = s.Phase == Phase.Election ? default : new(s.Vote.Candidate, 0, Zxid.Zero),
         };
@@ -225,11 +227,7 @@ public sealed partial record ZabServer(
         || (term.CatchUp is not null && term.MostRecent?.Candidate == lost) ? step : new(before with
         {
             Connected = before.Connected.Remove(lost),
-            Leading = term with
-            {
-                Learners = term.Learners.RemoveAll(learner => learner.Id == lost),
-                MostRecent = term.MostRecent?.Candidate == lost ? null : term.MostRecent,
-            },
+            Leading = term.Without(lost),
         }, []);
 
     private static bool IsSimulated(ZabScope scope, Message message) => scope switch

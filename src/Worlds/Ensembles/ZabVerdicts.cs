@@ -178,6 +178,11 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         var ballots = seen.WinningBallots();
         foreach (var (voter, ballot) in ballots)
         {
+            if ((ballot.Vote.CurrentEpoch, ballot.Vote.LastZxid).CompareTo(RankOf(After.Durable)) > 0)
+                return new("A server is elected for a history that it doesn't have.",
+                    new($"Server {voter} votes for {ballot.Vote}.", "A vote names an epoch and a zxid.", voter.Value),
+                    AtNode($"Yet server {Node} is in epoch {After.Durable.CurrentEpoch}.",
+                        $"It has {UpTo(After.LastZxid)}."));
             if (!seen.OwnVotes.TryGetValue((voter, ballot.Round), out var own)) continue;
             if ((own.CurrentEpoch, own.LastZxid).CompareTo(RankOf(After.Durable)) <= 0) continue;
             var epoch = After.Durable.CurrentEpoch;

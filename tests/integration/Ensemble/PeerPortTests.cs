@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using MessagePack;
+using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Coordination;
 using Reference.Ensemble.Peers;
 using Reference.Hosting;
@@ -161,6 +162,52 @@ public sealed class PeerPortTests : IDisposable
         }
     }
 
+    [Fact(Timeout = Targets.LimitMs), Trait("Rule", "ZAB-LINK-5")]
+    public async Task A_server_has_no_links_while_its_event_loop_hangs()
+    {
+        var (clock, loop) = (new ManualClock(), new TaskCompletionSource());
+        var settings = SettingsOf(WithId(_folder.Path, 1), $"server.1=127.0.0.1:{_port}:1", "server.2=127.0.0.1:1:2");
+        var (events, opened) = (new LinkEnd(), new TaskCompletionSource());
+        using var port = new PeerPort(settings, TcpNetwork.Instance, clock, events, _ => opened.SetResult(),
+            NullLogger.Instance)
+        {
+            PingLoop = () => loop.Task,
+        };
+        _ = port.RunAsync();
+        using var peer = await TcpNetwork.Instance.ConnectAsync("127.0.0.1", _port, default);
+        await SendAsync(peer, Greeting(2, 3));
+        await SendAsync(peer, Encode(new Ping()));
+        await opened.Task;
+
+        await UntilAsync(() =>
+        {
+            clock.Advance(10 * TickMs);
+            return events.Why.Task.IsCompleted;
+        });
+
+        Assert.Contains("event loop has hung", await events.Why.Task);
+        Assert.False(await GreetsAsync());
+        loop.SetResult();
+        await Operating.Operator.Until(GreetsAsync);
+
+        async Task<bool> GreetsAsync()
+        {
+            using var again = await TcpNetwork.Instance.ConnectAsync("127.0.0.1", _port, default);
+            await SendAsync(again, Greeting(2, 3));
+            return await again.ReadAsync(new byte[1024], default) > 0;
+        }
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void A_notification_begins_with_the_bytes_that_an_older_release_reads()
+    {
+        var older = new Notification(new(new(2), 1, Zxid.Of(1, 3)), Round: 1, Standing.Following);
+        var newer = older with { CanVote = false, Vote = older.Vote with { Failures = 3 } };
+
+        Assert.Equal(Encode(older), Encode(newer)[..^2]);
+        Assert.All([older, newer], sent => Assert.Equal(sent, Decode(Encode(sent))));
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private ConfiguredServer StartFirstOfTwo(IClock? clock, params string[] lines) => new(
@@ -196,6 +243,21 @@ public sealed class PeerPortTests : IDisposable
             while (await connection.ReadAsync(new byte[1024], default) > 0) continue;
         });
         Assert.True(ending is null or IOException);
+    }
+
+    private sealed class LinkEnd : ILinkEvents
+    {
+        public TaskCompletionSource<string> Why { get; } = new();
+
+        public void Ended(PeerLink link, string why) => Why.SetResult(why);
+
+        public void Received(PeerLink link, object message) { }
+
+        public void Wake() { }
+
+        public ValueTask RoomAsync() => default;
+
+        public void AssertInside() { }
     }
 
     /// <summary>Notes the addresses that a server asks for, and listens on loopback instead. Connecting has a

@@ -15,7 +15,7 @@ namespace Reference.Integration.Operating;
 /// check that for all timeouts that we choose for our users.</summary>
 public sealed class ShippedTimeoutsTests : IDisposable
 {
-    private static readonly string[] Keys = ["tickTime", "initLimit", "syncLimit"];
+    private static readonly string[] Keys = ["tickTime", "initLimit", "syncLimit", "finalizeWait"];
 
     private readonly TemporaryFolder _folder = new();
 
@@ -75,6 +75,15 @@ public sealed class ShippedTimeoutsTests : IDisposable
     [Fact]
     public void The_server_for_custom_state_machines_meets_the_failover_theorem() => Assert.True(IsCovered(
         new ZabServerOptions { Id = 1, Servers = ["127.0.0.1:1"], Folder = _folder.Path }.ToSettings()));
+
+    [Theory, InlineData(1800, true), InlineData(-1, false), Trait("Setting", "finalizeWait")]
+    public void Messages_of_100_ms_meet_the_failover_theorem_with_a_longer_finalizeWait(int ms, bool isCovered)
+    {
+        var alarms = With([$"finalizeWait={ms}", "tickTime=2000", "syncLimit=4", "initLimit=86"]).Alarms;
+
+        Assert.Equal(isCovered, FailoverJudge.Covers(
+            alarms, voters: 5, observers: 0, message: 100, write: 10, reopen: 700, transfer: 1000));
+    }
 
     public void Dispose() => _folder.Dispose();
 

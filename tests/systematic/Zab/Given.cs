@@ -39,6 +39,7 @@ internal static class Given
     /// <summary>A candidate with an id above 3 belongs to an ensemble of five.</summary>
     public static Notification Ballot(Vote vote, int round, Standing standing) => new(vote, round, standing)
     {
+        CanVote = standing != Standing.Joining,
         Members = new(vote.Candidate.Value > 3 ? [One, Two, Three, new(4), new(5)] : [One, Two, Three]),
     };
 

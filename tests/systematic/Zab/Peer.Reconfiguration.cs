@@ -43,6 +43,31 @@ public class ReconfigurationTests
         Assert.True(Liveness.ServesUnder(ensemble[3], ensemble[2]));
     }
 
+    [Fact, Trait("Rule", "ZAB-RECONF-6")]
+    public void A_removed_leader_can_commit_another_reconfig_before_it_resigns()
+    {
+        var ensemble = new ScriptedEnsemble(servers: 3, founders: 3, [1, 2], [1]);
+        ensemble.Change(0);
+        ensemble.Run().Change(1);
+
+        ensemble.Run().Fire(3, Alarm.Heartbeat);
+
+        Assert.Equal((1, "{1}"), (ensemble.Run().Leader, MembersOf(ensemble, 1)));
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-7")]
+    public void A_server_that_has_missed_a_reconfig_does_not_count_on_the_voter_that_it_removed()
+    {
+        var ensemble = new ScriptedEnsemble(servers: 3, founders: 3, [1, 3]);
+        ensemble.Change();
+        var removed = ensemble.RulesOf(2).Take(ensemble.Run()[2], new Connected(new(1)));
+        var told = new Received(new(2), removed.Effects.OfType<Send>().Single().Message);
+
+        var stale = ensemble.RulesOf(1).After(Peer.Recover(Durable.New), new Started(), new Connected(new(2)), told);
+
+        Assert.True(stale.State.Vote.IsBlank);
+    }
+
     [Fact, Trait("Rule", "ZAB-RECONF-7")]
     public void A_new_voter_without_the_reconfig_in_its_log_can_elect_a_server_that_has_logged_it()
     {

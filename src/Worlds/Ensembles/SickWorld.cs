@@ -1,0 +1,132 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>Checks that failover ends beside sick servers. The moves only choose a scenario, and the last one runs it
+/// as a <see cref="SickRun"/>. So a shortened run names the few circumstances that matter.</summary>
+internal sealed partial record SickWorld(
+    [NotInFingerprint("the same in every state of a run")] Func<PeerSettings, Peer> Peers,
+    [NotInFingerprint("the same in every state of a run")] ImmutableArray<string> Invariants) : IWorld<SickWorld>
+{
+    public const int Size = 0, Sicken = 1, Link = 2, Lag = 3, Event = 4, Run = 5;
+
+    /// <summary>The delays of a cut link, and of one that takes longer to open than a candidate waits.</summary>
+    public const int Cut = 0, Far = 60;
+
+    /// <summary>What can happen to all servers when the faults begin.</summary>
+    public const int Snapshot = 1, Restart = 2, FewZxids = 4;
+
+    public static IReadOnlyList<string> Kinds { get; } = ["size", "sickness", "link", "lag", "event", "run"];
+
+    public static IReadOnlyList<string> Goals { get; } =
+    [
+        "a server's rank sinks", "a leader catches up by DIFF", "a leader catches up by TRUNC",
+        "a leader catches up by SNAP",
+    ];
+
+    public Broken? Broken { get; private init; }
+
+    public ulong Reached { get; private init; }
+
+    public IReadOnlyList<string> Trail { get; private init; } = [];
+
+    public int Servers => Choices[0].Detail;
+
+    public int FirstLeader => Choices[0].Owner;
+
+    public IEnumerable<Sickness> Sicknesses => Of(Sicken).Select(SicknessOf);
+
+    public IEnumerable<(int A, int B)> Pairs => from b in All from a in Enumerable.Range(0, b) select (a, b);
+
+    public IEnumerable<int> All => Enumerable.Range(0, Servers);
+
+    /// <summary>The sick servers, and those that reach a quorum only with them. Each may get its turn as leader.
+    /// </summary>
+    public int Unfit => All.Count(i => !IsHealthy(i) || (ReachesQuorum(i, _ => true) && !IsHealthyHub(i)));
+
+    /// <summary>Whether the ensemble needs a longer <c>finalizeWait</c>. Otherwise a candidate can win again and again
+    /// by a sick link, before a healthy one has reopened. docs/run/stalls.md has this limit.</summary>
+    public bool NeedsLongerWait => Of(Link).Any(link => link.Detail == Far) && Sicknesses.Any(sick =>
+        sick.Symptom is Symptom.LosesLargePackets or Symptom.ResetsOnLargePackets or Symptom.LinksFlap);
+
+    private ImmutableArray<Move> Choices { get; init; } = [];
+
+    public bool IsHealthy(int i) => Sicknesses.All(sick => sick.Server != i);
+
+    public int DelayMs(int a, int b) =>
+        Of(Link).Where(m => (m.Owner, m.Other) == (Math.Min(a, b), Math.Max(a, b))).Select(m => m.Detail)
+            .FirstOrDefault(1);
+
+    /// <summary>Whether this server is cut off for a while before the faults begin.</summary>
+    public bool Lags(int i) => Of(Lag).Any(move => move is { Detail: 1 } && move.Owner == i);
+
+    public bool Has(int happening) => Of(Event).Any(move => (move.Detail & happening) != 0);
+
+    public void Moves(List<Move> moves) =>
+        moves.AddRange(Questions().Skip(Choices.Length).Take(1).SelectMany(answers => answers).Where(IsPossible));
+
+    /// <remarks>Any choice but the size can be left out.</remarks>
+    public SickWorld? After(Move move)
+    {
+        if (!Questions().Any(answers => answers.Contains(move)) || !IsPossible(move)) return null;
+        var next = this with { Choices = Choices.Add(move), Trail = [.. TextOf(move)] };
+        if (move.Kind != Run) return next;
+        var run = new SickRun(this, new((ulong)move.Detail));
+        return next with { Broken = run.ToEnd(), Reached = run.Reached, Trail = run.Story };
+    }
+
+    public ulong Fingerprint(ulong seed)
+    {
+        var f = new Fingerprint(seed);
+        foreach (var number in Choices.SelectMany(m => new[] { m.Kind, m.Owner, m.Other, m.Detail })) f.Add(number);
+        return f.Value;
+    }
+
+    private static Sickness SicknessOf(Move move) => new(move.Owner, (Symptom)move.Other, move.Detail);
+
+    private IEnumerable<Move> Of(int kind) => Choices.Where(move => move.Kind == kind);
+
+    private bool IsPossible(Move move) =>
+        move.Kind == Size == Choices.IsEmpty && !Of(Run).Any()
+        && this with { Choices = Choices.Add(move) } is var next && next.All.Any(next.IsHealthyHub);
+
+    private bool IsHealthyHub(int i) => IsHealthy(i) && ReachesQuorum(i, IsHealthy);
+
+    private bool ReachesQuorum(int hub, Func<int, bool> counts) =>
+        2 * All.Count(i => counts(i) && (i == hub || DelayMs(i, hub) != Cut)) > Servers;
+
+    /// <summary>An answer that is listed twice is twice as likely.</summary>
+    private IEnumerable<IEnumerable<Move>> Questions()
+    {
+        yield return from n in (int[])[3, 4, 5, 5] from i in Enumerable.Range(0, n) select new Move(Size, i, 0, n);
+        if (Choices.IsEmpty) yield break;
+        yield return SicknessesOf(All.Append(FirstLeader).Append(FirstLeader));
+        // Drawing the first sickness again gives a run with only one.
+        yield return SicknessesOf(All).Concat(Of(Sicken).Take(1).SelectMany(first => Enumerable.Repeat(first, 50)));
+        foreach (var (a, b) in Pairs)
+            yield return from ms in (int[])[Cut, Cut, 1, 1, 1, 5, 20, Far] select new Move(Link, a, b, ms);
+        foreach (var i in All) yield return from lags in (int[])[0, 0, 0, 1] select new Move(Lag, i, 0, lags);
+        yield return from bits in Enumerable.Range(0, FewZxids + 1) select new Move(Event, 0, 0, bits);
+        yield return from seed in Enumerable.Range(0, 16) select new Move(Run, 0, 0, seed);
+
+        static IEnumerable<Move> SicknessesOf(IEnumerable<int> servers) =>
+            from i in servers
+            from symptom in Enum.GetValues<Symptom>()
+            from ms in Sickness.TimesMs
+            select new Move(Sicken, i, (int)symptom, ms);
+    }
+
+    private static IEnumerable<string> TextOf(Move move)
+    {
+        if (move.Kind == Size) yield return $"leads {move.Detail} servers";
+        if (move.Kind == Sicken) yield return $"{SicknessOf(move)}";
+        if (move.Kind == Link)
+            yield return $"link to {move.Other + 1} {(move.Detail == Cut ? "is cut" : $"takes {move.Detail} ms")}";
+        if (move is { Kind: Lag, Detail: 1 }) yield return "has missed the last writes";
+        if (move.Kind != Event) yield break;
+        if ((move.Detail & Snapshot) != 0) yield return "all servers take a snapshot";
+        if ((move.Detail & Restart) != 0) yield return "all servers restart";
+        if ((move.Detail & FewZxids) != 0) yield return "each epoch has few zxids";
+    }
+}

@@ -1,0 +1,88 @@
+using Reference.Checking;
+using Reference.Worlds.Ensembles;
+using Reference.Zab;
+using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect>;
+
+namespace Reference.Systematic.Worlds;
+
+[Trait("Rule", "ZAB-LIVE-5")]
+public class SickWorldTests
+{
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void Two_servers_replace_a_leader_whose_links_lose_large_packets()
+    {
+        Move[] scenario =
+            [new(SickWorld.Size, 2, 0, 3), Sick(2, Symptom.LosesLargePackets), new(SickWorld.Link, 0, 1, 20)];
+
+        Assert.Null(BrokenBy(s => new(s), scenario));
+        Assert.Equal("ZAB-LIVE-5", BrokenBy(s => new KeepsItsRank(s), scenario));
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void Five_servers_elect_a_leader_although_one_has_a_new_disk_and_a_link_is_cut()
+    {
+        Move[] scenario =
+        [
+            new(SickWorld.Size, 4, 0, 5), Sick(4, Symptom.Dead), Sick(1, Symptom.NewDisk),
+            new(SickWorld.Link, 0, 3, SickWorld.Cut), new(SickWorld.Link, 2, 3, 20),
+            new(SickWorld.Event, 0, 0, SickWorld.Restart),
+        ];
+
+        Assert.Null(BrokenBy(s => new(s), scenario));
+        Assert.Equal("ZAB-LIVE-5", BrokenBy(s => new CountsOnAnyFollower(s), scenario));
+    }
+
+    [Fact, Trait("Rule", "ZAB-INV-15")]
+    public void A_vote_for_a_less_recent_candidate_is_found_after_the_first_election() => Assert.Equal("ZAB-INV-15",
+        BrokenBy(s => new IgnoresZxids(s),
+            new(SickWorld.Size, 0, 0, 3), Sick(0, Symptom.Dead), new(SickWorld.Lag, 2, 0, 1)));
+
+    [Fact, Trait("Tier", "Full")]
+    public void Writes_resume_beside_sick_servers() => Assert.Null(Search(s => new(s), runs: 100).Found);
+
+    [Fact, Trait("Tier", "Nightly")]
+    public void Writes_resume_in_20_000_scenarios()
+    {
+        var result = Search(s => new(s), runs: 20_000, "ZAB-LIVE-5");
+
+        Assert.Null(result.Found);
+        Assert.DoesNotContain(0, result.Reached.Values);
+    }
+
+    [Theory, Trait("Tier", "Nightly")]
+    [InlineData(typeof(KeepsItsRank)), InlineData(typeof(CountsOnAnyFollower)), InlineData(typeof(ForgetsDropouts))]
+    public void The_search_finds_a_missing_rule(Type wrong) =>
+        Assert.NotNull(Search(s => (Peer)Activator.CreateInstance(wrong, s)!, runs: 20_000, "ZAB-LIVE-5").Found);
+
+    private static Move Sick(int server, Symptom symptom) =>
+        new(SickWorld.Sicken, server, (int)symptom, Sickness.TimesMs[0]);
+
+    private static string? BrokenBy(Func<PeerSettings, Peer> peers, params Move[] scenario) => scenario
+        .Append(new(SickWorld.Run, 0)).Aggregate(new SickWorld(peers, []), (world, move) => world.After(move)!)
+        .Broken?.Invariant;
+
+    private static SimulationResult Search(Func<PeerSettings, Peer> peers, int runs, params string[] invariants) =>
+        SimulatedRuns.Run("failover-sick", () => new SickWorld(peers, [.. invariants]), seed: 1, runs);
+
+    private sealed class KeepsItsRank(PeerSettings settings) : Peer(settings)
+    {
+        protected override NodeState AfterFailure(NodeState s) => base.AfterFailure(s) with { Failures = 0 };
+    }
+
+    private sealed class ForgetsDropouts(PeerSettings settings) : Peer(settings)
+    {
+        protected override NodeState WithDropout(NodeState s, NodeId peer) => s;
+    }
+
+    private sealed class CountsOnAnyFollower(PeerSettings settings) : Peer(settings)
+    {
+        protected override Step OnNotification(NodeState s, NodeId from, Notification m) =>
+            base.OnNotification(s, from, m with { CanVote = true });
+    }
+
+    private sealed class IgnoresZxids(PeerSettings settings) : Peer(settings)
+    {
+        protected override bool IsBetter(Vote vote, Vote other) =>
+            base.IsBetter(vote with { LastZxid = other.LastZxid }, other);
+    }
+}

@@ -1,0 +1,72 @@
+using Reference.Zab;
+using static Reference.Systematic.Zab.Given;
+
+namespace Reference.Systematic.Zab;
+
+public class PeerFailuresTests
+{
+    private static readonly Peer Third = Server(3);
+    private static readonly AlarmFired Timeout = new(Alarm.Discovery), Settles = new(Alarm.ElectionSettles);
+
+    private static NodeState FailedTwice => Third.After(Leading(Third), Timeout, Settles, Timeout).State;
+
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void A_leader_gives_way_to_another_candidate_after_its_second_failure()
+    {
+        Assert.Equal(Three, Third.After(Leading(Third), Timeout, One.Votes(One)).State.Vote.Candidate);
+        Assert.Equal(One, Third.After(FailedTwice, One.Votes(One)).State.Vote.Candidate);
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void A_server_that_has_failed_leads_again_if_there_is_no_other_candidate() => Assert.NotNull(
+        Third.After(FailedTwice, One.Sends(Ballot(FailedTwice.Vote, 1, Standing.Looking)), Settles).State.Leading);
+
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void A_server_forgets_its_failures_beside_a_release_that_ignores_them()
+    {
+        var older = Ballot(new(One, 0, Zxid.Zero), 1, Standing.Looking) with { CanVote = null };
+
+        Assert.Equal(new(Three, 0, Zxid.Zero), Third.After(FailedTwice, One.Sends(older)).State.Vote);
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void A_leader_forgets_its_failures_after_initLimit()
+    {
+        var leader = Established(Third) with { IsBackingOff = true, Failures = 2 };
+
+        Assert.Equal(0, Third.After(leader, new AlarmFired(Alarm.Synchronization)).State.Failures);
+    }
+
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "ZAB-ELECT-13")]
+    public void A_leader_steps_down_if_its_followers_drop_out_in_turns_while_nothing_commits(bool commits)
+    {
+        var rejoined = Third.After(Established(Third), new Proposed(Text), new Persisted(1),
+            new Disconnected(Two), new Connected(Two), Two.Sends(new CEpoch(1))).State;
+        if (commits) rejoined = Third.After(rejoined, One.Sends(new Ack(Z(1, 1))), new Proposed(Text)).State;
+
+        Assert.Equal(commits, Third.After(rejoined, new Disconnected(One)).State.IsEstablished);
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-13")]
+    public void A_candidate_fails_after_syncLimit_if_the_links_that_never_broke_are_no_quorum()
+    {
+        var waiting = Looking(Third) with { ResentVotes = Third.Settings.MaxUnansweredVotes };
+        var flapped = Third.After(waiting, new Connected(One), new Connected(One)).State;
+
+        Assert.False(Third.After(Looking(Third), new Disconnected(One), new Disconnected(Two)).State.IsBackingOff);
+        Assert.False(flapped.IsBackingOff);
+        Assert.True(Third.After(flapped, new Disconnected(Two)).State.IsBackingOff);
+    }
+
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "ZAB-ELECT-7")]
+    public void A_follower_without_a_vote_makes_nobody_a_candidate(bool hasVote)
+    {
+        var joined = Server(1).After(Looking(Server(1), Disk(1, 1) with { HasVote = hasVote }),
+            Three.Votes(Three, 1, Standing.Leading));
+        var told = joined.Effects.OfType<Send>().Single(send => send.To == Two).Message;
+
+        var second = Server(2).After(Peer.Recover(Durable.New), new Started(), new Connected(One), One.Sends(told));
+
+        Assert.Equal(!hasVote, second.State.Vote.IsBlank);
+    }
+}
