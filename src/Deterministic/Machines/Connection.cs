@@ -14,7 +14,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
     private readonly Queue<ReadOnlyMemory<byte>> _inFlight = [], _arrived = [];     // an empty packet ends the stream
     private (TaskCompletionSource<int> Done, Memory<byte> Buffer)? _read;
     private ReadOnlyMemory<byte> _unread;
-    private bool _isBroken, _isDead, _isWoken;
+    private bool _isBroken, _isDead, _isStuck, _isWoken;
 
     public int Machine => machine;
 
@@ -31,7 +31,9 @@ internal sealed class Connection(Network network, int machine, Process process, 
     /// <summary>The other end of the connection.</summary>
     public Connection Peer { get; set; } = null!;
 
-    private Outflow Outflow => field ??= new(process.Scheduler, network.LinkOf(machine, Peer.Machine), Transmit);
+    private Link Link => field ??= network.LinkOf(machine, Peer.Machine);
+
+    private Outflow Outflow => field ??= new(process.Scheduler, Link, Transmit);
 
     public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
@@ -161,7 +163,8 @@ internal sealed class Connection(Network network, int machine, Process process, 
 
     private void Transmit(ReadOnlyMemory<byte> packet)
     {
-        if (_isDead) return;
+        _isStuck |= packet.Length > Link.MaxPacketBytes;
+        if (_isDead || _isStuck) return;
         Peer._inFlight.Enqueue(packet);
         network.Transmit(machine, Peer.Machine, Peer.ReceiveOldest);
     }

@@ -102,6 +102,9 @@ internal sealed class Link
 
     public int BytesPerSecond { get; set; } = Unlimited;
 
+    /// <summary>A larger packet is lost, and so is all that its connection sends after it.</summary>
+    public int MaxPacketBytes { get; set; } = Unlimited;
+
     /// <summary>How many connections in a row were refused.</summary>
     public int Refusals { get; set; }
 

@@ -160,7 +160,7 @@ internal sealed class ClusterRun
             SimulatedMs = Scheduler.NowUs / 1000,
             Theorems = theorems with { ZabSteps = Ensemble.Steps, ZabStepsWithDuties = Ensemble.StepsWithDuties },
             Branches = _reached.Branches,
-            Covered = [.. _reached.Names.Union(_answered)
+            Covered = [.. _reached.Names.Union(_answered).Union(Ensemble.CatchUps)
                 .Union(Traps.Called).Union(Traps.Hits).Order(StringComparer.Ordinal)],
         };
     }

@@ -9,7 +9,7 @@ namespace Reference.Deterministic.Runs;
 /// process.</remarks>
 internal sealed class Injector(ClusterRun run)
 {
-    public const int ThinBytesPerSecond = 20_000;
+    public const int ThinBytesPerSecond = 20_000, MtuBytes = 1400;
 
     private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MaxJumpMs = 3_600_000, NearMs = 1000;
     private const int CueMs = 2000, MaxCrawlMs = 4000, CorruptMs = 12_000, TrapsAloneMs = 45_000;
@@ -44,7 +44,7 @@ internal sealed class Injector(ClusterRun run)
     {
         if (run.Plan.Mix?.Focus == Focus.HalfDead)
         {
-            foreach (var phase in faults.GroupBy(fault => fault.AtMs / LastingFaults.PhaseMs))
+            foreach (var phase in faults.GroupBy(f => (f.AtMs / LastingFaults.PhaseMs, f.Kind == FaultKind.WrongMtu)))
                 await LiveWith([.. phase]);
             return;
         }
@@ -77,8 +77,9 @@ internal sealed class Injector(ClusterRun run)
         var ended = Substitutes.ForTask.WhenAll(phase.Select(fault => InjectAsync(fault with
         {
             AtMs = fault.AtMs % LastingFaults.PhaseMs,
-            LastsMs = fault.Kind == FaultKind.Kill ? fault.LastsMs : 10 * Plan.MinuteMs,
+            LastsMs = fault.Kind is FaultKind.Kill or FaultKind.Isolation ? fault.LastsMs : 10 * Plan.MinuteMs,
         }, Task.CompletedTask, new(), survived.Task)));
+        if (phase is [{ Kind: FaultKind.WrongMtu }]) await run.Survival!.AwaitWriteAboveMtuAsync(afterMs: CueMs);
         await (phase.Find(fault => fault.Kind == FaultKind.ThinLinks) is { } thin
             ? run.Survival!.AwaitLargeWriteAsync(run.ServerOn(thin.Machine))
             : run.Survival!.AwaitWritersAsync("servers were half-dead", run.Scheduler.Random.Any(5000, 8000, 17_000)));
@@ -152,6 +153,9 @@ internal sealed class Injector(ClusterRun run)
                 if (on) run.Network.Deaden(fault.Machine, peer);
             }),
             FaultKind.PartialNetwork => Cut(hit, new(fault.Links)),
+            FaultKind.WrongMtu => AmongPeers(hit, $"its peers' links lose packets above {MtuBytes:N0} bytes",
+                (peer, on) => run.Network.LinkOf(fault.Machine, peer).MaxPacketBytes =
+                    run.Network.LinkOf(peer, fault.Machine).MaxPacketBytes = on ? MtuBytes : Link.Unlimited),
             FaultKind.ThinLinks => Thin(hit),
             FaultKind.SlowMove => run.Bystander.MoveAsync(server, fault.LastsMs),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),

@@ -19,17 +19,23 @@ internal static class LastingFaults
         FaultKind.Unreachable, FaultKind.DeadLinks,
     ];
 
-    /// <summary>In each phase, a server first misses some writes, and may then be the only one with a quorum.</summary>
+    /// <summary>In each phase, a server first misses some writes, and may then be the only one with a quorum. Every
+    /// other phase isolates the last one's hub, which probably leads, so that it has proposals to truncate.</summary>
     public static IEnumerable<Fault> PartialNetworks(int minutes, Random random)
     {
-        for (var atMs = 0; atMs < minutes * Plan.MinuteMs; atMs += PhaseMs)
+        const int FailoverMs = 2500;
+        for (var (atMs, hub, isolates) = (0, 0, false); atMs < minutes * Plan.MinuteMs; atMs += PhaseMs)
         {
-            var (hub, downMs) = (random.Next(PartialNetwork.Servers) + 1, random.Next(3000));
-            yield return new(atMs, downMs, FaultKind.Kill, Plan.MachineOfServer(hub));
+            var (other, downMs) = (random.Next(PartialNetwork.Servers) + 1, FailoverMs + random.Next(3000));
+            hub = isolates ? hub : other;
+            // The hub returns only when the leader is gone. Otherwise it would just synchronize.
+            yield return new(atMs, downMs + FailoverMs, isolates ? FaultKind.Isolation : FaultKind.Kill,
+                Plan.MachineOfServer(hub), isolates ? Plan.Clients : 0);
             yield return new(atMs + downMs, PhaseMs / 2, FaultKind.PartialNetwork, Plan.MachineOfServer(hub))
             {
                 Links = PartialNetwork.Around(hub, random).Links,
             };
+            isolates = !isolates;
         }
     }
 
@@ -41,6 +47,8 @@ internal static class LastingFaults
             if (atMs % Plan.MinuteMs == 0)
             {
                 yield return new(atMs, LastsMs, FaultKind.ThinLinks, random.Any(server, broker));
+                if (atMs > 0)
+                    yield return new(atMs, LastsMs, FaultKind.WrongMtu, server) { Cue = nameof(Zab.Proposed) };
                 continue;
             }
             yield return new(atMs, LastsMs, random.Any(OfBoth), server);

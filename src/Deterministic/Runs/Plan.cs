@@ -8,7 +8,7 @@ public enum FaultKind
 {
     Kill, Shutdown, Pause, PowerLoss, EmptyDisk, RottenDisk, FullDisk, StalledDisk, OneWayLink, Isolation, Reset,
     ClockJump, CrawlingDisk, Refusal, Unreachable, Severance, DeadLinks, ThinLinks, AtCall, SlowMove, Operator,
-    PartialNetwork,
+    PartialNetwork, WrongMtu,
 }
 
 /// <summary>A fault that hits one machine for a while.</summary>

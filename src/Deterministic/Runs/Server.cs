@@ -202,6 +202,8 @@ internal sealed class Server
             SuperDigest = _run.Members?.SuperDigest,
         };
         if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
+        if (_run.Plan.Mix is { HasFiveVoters: true } && Id % 2 == 0)
+            settings = settings with { RetainedTransactions = 0 };
         if (IsSecured) settings = Security.AddTo(settings, IsGuarded);
         settings = Crowd.AddLimitsTo(settings, Visitors);
         var hooks = NewHooks(settings);

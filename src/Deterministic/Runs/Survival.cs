@@ -63,6 +63,20 @@ internal sealed class Survival(ClusterRun run, ClusterAccess access, Workload wo
                 + "a second");
     }
 
+    /// <summary>Writes a value that one server's links can't carry, until the others have committed it.</summary>
+    public async Task AwaitWriteAboveMtuAsync(int afterMs)
+    {
+        await Sleep(afterMs);
+        var (data, endMs) = (Blob.Of(new byte[4 * Injector.MtuBytes]), access.Clock.NowMs + LastingFaults.LastsMs);
+        for (var turn = 0; access.Clock.NowMs < endMs; await Sleep(PollMs))
+            if (await TryAsync(NewImpatientClient(run.ServerOn(turn++ % Plan.PerKind + 1)), async client =>
+                {
+                    await client.CreateAsync($"{LargeZnode}-{turn}", data);
+                    await client.DeleteAsync($"{LargeZnode}-{turn}");
+                })) return;
+        run.Checker.NotHealed($"no large write succeeds beside a wrong MTU: {Zab.Timeliness.HealthyQuorumsCommit}");
+    }
+
     private ZooKeeperClient NewImpatientClient(Server server) => new(
         new() { Connect = server.Address, SessionTimeoutMs = ShortSessionMs }, access.Network, access.Clock,
         NullLogger.Instance);

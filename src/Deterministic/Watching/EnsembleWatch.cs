@@ -26,6 +26,9 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
     /// <summary>Receives the history before a server starts, and what that server has found on its disk.</summary>
     public Action<EnsembleHistory, NodeId, Durable> Starting { get; init; } = (_, _, _) => { };
 
+    /// <summary>The ways in which a leader has caught up, such as "catch-up by Trunc".</summary>
+    public HashSet<string> CatchUps { get; } = [];
+
     /// <summary>The steps of ZAB so far.</summary>
     public long Steps { get; private set; }
 
@@ -51,6 +54,8 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         var taken = new TakenStep(node, before, input, step, _broadcast.Members);
         Check(TakenStep.Invariants, taken, name, input);
         if (input is Received { Message: Ping or Pong }) return;
+        if (before.Leading is not null && input is Received { Message: Diff or Trunc or Snap } first)
+            CatchUps.Add($"catch-up by {first.Message.GetType().Name}");
         Check(EnsembleHistory.Invariants, _broadcast, name, input);
         // Some of these read the whole log. In between, the server's own checks of each step keep them true.
         if (step.State.Phase != Phase.Broadcast) Check(NodeState.Invariants, step.State, name, input);
