@@ -85,7 +85,8 @@ public sealed partial record ClusterWorld
         var (client, change, response) = new StoreClient(broker.Session, broker.Watches, broker.ReadSoFar)
             .Serve(Stored, broker.Requests[0], _setup.ReadsOneByOne);
         var left = client.ReadSoFar.IsEmpty ? broker.Requests.RemoveFirst(1) : broker.Requests;
-        var world = With(i, broker with { Requests = left, Watches = client.Watches, ReadSoFar = client.ReadSoFar });
+        var read = ImmutableArray.CreateRange(client.ReadSoFar, StoreView.WithoutUnusedZxids);
+        var world = With(i, broker with { Requests = left, Watches = client.Watches, ReadSoFar = read });
         if (change is not null) world = world.UpdateStore(change);
         if (response is not null) return world.StepController(i, response);
         return WatchesAndReads(broker.Requests) ? world.ServeController(i) : world;

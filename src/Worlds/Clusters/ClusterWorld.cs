@@ -332,6 +332,15 @@ public sealed record StoreView(
         f.Add(Store.Sessions.Count);
         f.Add(Store.Zxid);
     }
+
+    /// <summary>Clears the zxids that the hash ignores. If an unfinished read kept them, the states that a search
+    /// reaches would depend on its order.</summary>
+    internal static MetadataEntry WithoutUnusedZxids(MetadataEntry entry) => entry.Node is not { } node ? entry
+        : new(entry.Key, node with
+        {
+            Czxid = entry.Key.Kind == MetadataKind.Broker ? node.Czxid : 0,
+            Mzxid = entry.Key.Kind == MetadataKind.Partition ? node.Mzxid : 0,
+        });
 }
 
 /// <summary>The caches that the explorer uses while it visits the states of a simulated cluster. They store equal
