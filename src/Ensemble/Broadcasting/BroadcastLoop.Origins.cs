@@ -34,11 +34,8 @@ internal sealed partial class BroadcastLoop
     public void OnCallFailed(NodeId peer, OtherEnsemble? other) =>
         _loop.Inbox.Post(new(null, new CallFailed(peer, other)));
 
-    private Origin OriginOf(EnsembleId? id, (Zxid, long) first) => new(id,
-        IsStored: (id?.Value, id?.Epoch, id?.IsCommitted)
-            == (_storedId?.Value, _storedId?.Epoch, _storedId?.IsCommitted),
-        HasEnteredEpoch: State.Durable.CurrentEpoch > 0, HasData: State.LastZxid != Zxid.Zero,
-        HasQuorum: _isActive && Rules.MembersOf(State).Voters.Count > 1, first);
+    private Origin OriginOf(EnsembleId? id, (Zxid, long) first) =>
+        Origin.Of(State, id, _storedId, hasQuorum: _isActive && Rules.MembersOf(State).Voters.Count > 1, first);
 
     /// <summary>At its start, the service has only the snapshot, because ZAB delivers the log under a leader.</summary>
     private bool HasUserDataOnDisk() => ServiceHasUserData(

@@ -8,7 +8,7 @@ namespace Reference.Ensemble.Origins;
 /// <param name="SinceMs">The earliest wall time at which that leader knew the ensemble to exist. Only error
 /// messages use it.</param>
 /// <param name="Epoch">The epoch whose leader has proposed the id to this server.</param>
-internal sealed record EnsembleId(ulong Value, long SinceMs, int Epoch)
+internal sealed partial record EnsembleId(ulong Value, long SinceMs, int Epoch) : IFingerprinted
 {
     /// <summary>Whether a quorum has stored the id. Until then, a later leader may replace it.</summary>
     public bool IsCommitted { get; init; }
@@ -39,6 +39,12 @@ internal sealed record EnsembleId(ulong Value, long SinceMs, int Epoch)
 
         int Number(string text) => int.TryParse(text, culture, out var number) ? number : 0;
     }
+
+    /// <summary>Compares <see cref="Pending"/> by content. Otherwise a follower stores its leader's proposal again
+    /// whenever it arrives.</summary>
+    public bool Equals(EnsembleId? other) => ReferenceEquals(this, other) || ToString() == other?.ToString();
+
+    public override int GetHashCode() => Value.GetHashCode();
 
     /// <summary>The form on disk and on the wire.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,

@@ -21,7 +21,7 @@ internal readonly record struct IdAgreement(
     public EnsembleId? Next(ulong random, long wallMs)
     {
         var id = Own.Committed ?? Learned() ?? (Zab.Leading is null ? Accepted() : Led(random, wallMs)) ?? Own.Id;
-        return id is { IsCommitted: true } ? WithPending(id) : id;
+        return id is null ? null : WithPending(id);
     }
 
     /// <summary>A server without data may have links to two ensembles, so it takes a new id only from its leader,
@@ -81,14 +81,14 @@ internal readonly record struct IdAgreement(
     }
 
     /// <summary>Tracks the peers that lack the id. An older release replicates data without it, and must still be
-    /// accepted after its upgrade.</summary>
+    /// accepted after its upgrade, even if it has left before the id was committed.</summary>
     [Rule("ZAB-ID-2")]
     private EnsembleId WithPending(EnsembleId id)
     {
         foreach (var (peer, origin) in Peers)
         {
             if (origin is null) id = id with { Pending = id.Pending.Add(peer), PrecedesData = false };
-            else if (origin is { IsStored: true, Committed: not null })
+            else if (id.IsCommitted && origin is { IsStored: true, Committed: not null })
                 id = id with { Pending = id.Pending.Remove(peer) };
         }
         return id;

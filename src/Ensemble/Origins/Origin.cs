@@ -12,8 +12,9 @@ namespace Reference.Ensemble.Origins;
 /// <param name="HasData">Whether the server has a transaction or a snapshot.</param>
 /// <param name="HasQuorum">Whether the server serves clients with the support of other voters.</param>
 /// <param name="First">The first transaction after the snapshot when the server started, or zeros.</param>
-internal sealed record Origin(
+internal sealed partial record Origin(
     EnsembleId? Id, bool IsStored, bool HasEnteredEpoch, bool HasData, bool HasQuorum, (Zxid Zxid, long WallMs) First)
+    : IFingerprinted
 {
     private const int RequiredFields = 7;
 
@@ -31,6 +32,10 @@ internal sealed record Origin(
     public EnsembleId? Committed => Id is { IsCommitted: true } ? Id : null;
 
     public long SinceMs => Id?.SinceMs ?? First.WallMs;
+
+    public static Origin Of(NodeState zab, EnsembleId? id, EnsembleId? stored, bool hasQuorum, (Zxid, long) first) =>
+        new(id, (id?.Value, id?.Epoch, id?.IsCommitted) == (stored?.Value, stored?.Epoch, stored?.IsCommitted),
+            HasEnteredEpoch: zab.Durable.CurrentEpoch > 0, HasData: zab.LastZxid != Zxid.Zero, hasQuorum, first);
 
     public static Origin Read(ref MessagePackReader reader)
     {
