@@ -83,7 +83,7 @@ public static class CoyoteRuns
     /// task runs next.</summary>
     /// <remarks>This method calls Coyote's replacement for <c>Task.Run</c> directly, so Coyote doesn't have to rewrite
     /// this assembly.</remarks>
-    private static void RunOperations(int nodes, Action<int> body)
+    internal static void RunOperations(int nodes, Action<int> body)
     {
         var operations = new Task[nodes];
         for (var node = 0; node < nodes; node++)

@@ -53,7 +53,7 @@ internal static class FailoverWorlds
     public static IEnumerable<ExploredWorld> Explored =>
         new[] { Small, Restart, Silent, Candidate, Stall, SlowDisks, Links }.Select(world => world.ToExplored());
 
-    private static WorldEntry Of(string name, string faults, Failover rules)
+    public static WorldEntry Of(string name, string faults, Failover rules)
     {
         var about = $"ZAB with elections and clocks: {rules.Servers} servers, any number of terms, {faults}; "
             + $"writes resume within {Words.Count(rules.Deadline, "tick")}";

@@ -37,7 +37,7 @@ public sealed class CommandTests : IDisposable
     {
         const string Search = "coyote heartbeat --strategy exhaustive";
 
-        Assert.Contains("without reductions: the same 897 states", await Run(0, Search));
+        Assert.Contains("without Coyote: the same 897 states", await Run(0, Search));
         Assert.Contains("BROKEN", await Run(1, $"{Search} --bug E5"));
     }
 
@@ -49,6 +49,7 @@ public sealed class CommandTests : IDisposable
     [InlineData("coyote half-dead --strategy exhaustive", "heartbeat or power-loss")]
     [InlineData("coyote failover --strategy exhaustive --seed 2", "--seed")]
     [InlineData("coyote epoch --strategy exhaustive --bug unflushed-epoch", "has no hosts")]
+    [InlineData("coyote failover --form three", "--form needs --strategy exhaustive")]
     [InlineData("coyote failover --shard 1/2", "--shard needs --json")]
     [InlineData("coyote --replay missing.json", "missing.json isn't a schedule")]
     [Trait("Tier", "Full")]

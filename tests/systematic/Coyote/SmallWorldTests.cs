@@ -1,30 +1,60 @@
+using Reference.Checking;
 using Reference.Simulation;
+using Reference.Worlds.Ensembles;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Coyote;
 
-/// <summary>Cross-checks Coyote's exhaustive search and our model checker, which share only the model.</summary>
+/// <summary>Cross-checks the search under Coyote and our model checker, which share only the model.</summary>
 public class SmallWorldTests
 {
-    public static IEnumerable<object[]> Bugs =>
-        SmallWorld.All.SelectMany(form => form.Bugs.Select(bug => new object[] { form.World.Name, bug }));
+    public static IEnumerable<object[]> Bugs => SmallWorld.All
+        .SelectMany(small => small.Bugs.Select(bug => new object[] { small.World.Name, small.Form, bug }));
 
-    [Theory, Trait("Tier", "Nightly"), InlineData("failover"), InlineData("epoch")]
-    public void Coyote_and_the_model_checker_reach_the_same_states(string scenario)
-    {
-        var form = SmallWorld.Of(scenario)!;
-        var (_, states, found) = form.Exhaust(bug: null);
+    [Theory, Trait("Tier", "Full"), InlineData("failover"), InlineData("epoch")]
+    public void Coyote_and_the_model_checker_reach_the_same_states(string scenario) =>
+        AssertSameStates(SmallWorld.Of(scenario, SmallWorld.Quick)!);
 
-        Assert.Null(found);
-        Assert.Equal(form.Explore(bug: null).Order(), states.Order());
-    }
+    [Theory, Trait("Tier", "Nightly"), InlineData("failover"), InlineData("epoch"), InlineData("heartbeat")]
+    public void Coyote_exhausts_a_cluster_of_three(string scenario) =>
+        AssertSameStates(SmallWorld.Of(scenario, SmallWorld.Three)!);
+
+    [Fact]
+    public void No_cluster_of_three_uses_an_unsound_reduction() => Assert.DoesNotContain(
+        SmallWorld.All.Where(small => small.Form == SmallWorld.Three)
+            .SelectMany(small => small.StageWith(bug: null, narrates: false).Differences),
+        difference => difference.Contains("unsound", StringComparison.Ordinal));
 
     [Theory, Trait("Tier", "Nightly"), MemberData(nameof(Bugs))]
-    public void Coyote_finds_a_known_bug_in_a_schedule_that_replays(string scenario, string id)
+    public void Coyote_finds_a_known_bug_in_a_schedule_that_replays(string scenario, string form, string id)
     {
-        var (form, bug) = (SmallWorld.Of(scenario)!, ZooBugs.Find(id));
-        var found = form.Exhaust(bug).Found!;
+        var (small, bug) = (SmallWorld.Of(scenario, form)!, ZooBugs.Find(id));
+        var found = small.Exhaust(bug).Found!;
+        var replayed = small.StageWith(bug, narrates: true).Replay(found.Moves);
 
-        Assert.Equal(found.Broken.Invariant, form.StageWith(bug, narrates: true).Replay(found.Moves).Broken?.Invariant);
+        Assert.Equal(found.Broken.Invariant, replayed.Broken?.Invariant);
+    }
+
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-5")]
+    public void Followers_that_wait_for_a_frozen_leader_miss_the_deadline()
+    {
+        var rules = Rules.Correct.With(typeof(Worlds.FailoverTests.WaitsForSilentLeader));
+        var stage = SmallWorld.Of("heartbeat", SmallWorld.Three)!.World.Unguarded(new(rules, ["ZAB-LIVE-5"]));
+        var search = new ExhaustiveSearch<ZabModel.PackedFailover>(stage.World, stage.Nodes);
+
+        var found = search.Run(new(((Stage<FailoverWorld>)stage).Start()), progress: null).Found;
+
+        Assert.Equal("after 2 ticks, no quorum has applied a new write", found?.Broken.Facts);
+    }
+
+    private static void AssertSameStates(SmallWorld small)
+    {
+        var (_, steps, states, found) = small.Exhaust(bug: null);
+        var explored = small.Explore(bug: null);
+
+        Assert.Null(found);
+        Assert.True(explored.Result.Fixpoint, $"{explored.Result}");
+        Assert.True(states.SetEquals(explored.States), $"{states.Count} states, but {explored.Result}");
+        Assert.Equal(explored.Result.Transitions, steps);
     }
 }

@@ -34,6 +34,13 @@ internal sealed class CoyoteCommand
         DefaultValueFactory = _ => "pct",
     };
 
+    private readonly Option<string> _form = new("--form")
+    {
+        Description = $"The small form for --strategy {SearchReport.Exhaustive}: {SmallWorld.Quick} takes seconds, and "
+            + $"{SmallWorld.Three} has three servers and can take minutes.",
+        DefaultValueFactory = _ => SmallWorld.Quick,
+    };
+
     private readonly Option<int> _iterations = new("--iterations")
     {
         Description = "How many schedules to try.",
@@ -61,8 +68,9 @@ internal sealed class CoyoteCommand
     private readonly Option<string?> _json = new("--json") { Description = "Write the result to this file as JSON." };
     private readonly ShardOption _shard;
 
-    private static string Exhaustible =>
-        $"{string.Join(", ", SmallWorld.All.Select(form => form.World.Name))} or {Scenario.Small}";
+    private static string WithForms => string.Join(", ", SmallWorld.All.Select(form => form.World.Name).Distinct());
+
+    private static string Exhaustible => $"{WithForms} or {Scenario.Small}";
 
     private CoyoteCommand() => _shard = new(_json);
 
@@ -71,11 +79,13 @@ internal sealed class CoyoteCommand
         var it = new CoyoteCommand();
         it._scenario.AcceptOnlyFromAmong([.. Scenario.All.Select(scenario => scenario.Name)]);
         it._strategy.AcceptOnlyFromAmong([.. CoyoteStrategies.Names, SearchReport.Exhaustive]);
+        it._form.AcceptOnlyFromAmong(SmallWorld.Quick, SmallWorld.Three);
         var command = new Command(SearchReport.Name, "Run real ensemble servers and brokers through one kind of fault, "
             + "many times. Microsoft Coyote chooses the order of messages, timers and disk writes. Example: coyote "
             + "failover --bug D1. Exit code 0: no schedule broke a property. 1: one did.")
         {
-            it._scenario, it._bug, it._strategy, it._iterations, it._seed, it._locks, it._replay, it._json, it._shard,
+            it._scenario, it._bug, it._strategy, it._form, it._iterations, it._seed, it._locks, it._replay, it._json,
+            it._shard,
         };
         command.SetAction(it.Run);
         return command;
@@ -130,7 +140,10 @@ internal sealed class CoyoteCommand
     private int Run(ParseResult parsed)
     {
         if (parsed.GetValue(_strategy) == SearchReport.Exhaustive && parsed.GetValue(_replay) is null
-            && SmallWorld.Of(parsed.GetValue(_scenario) ?? "") is { } form) return Exhaust(parsed, form);
+            && SmallWorld.Of(parsed.GetValue(_scenario) ?? "", parsed.GetValue(_form)!) is { } form)
+            return Exhaust(parsed, form);
+        if (IsGiven(parsed, _form))
+            throw new UserError($"--form needs --strategy {SearchReport.Exhaustive}, and one of {WithForms}.");
         var (scenario, bug) = (parsed.GetValue(_scenario), BugNamed(parsed.GetValue(_bug)));
         if (parsed.GetValue(_replay) is { } file) return Replay(parsed, file, scenario, bug);
         if (scenario is null && parsed.CommandResult.Command.Options.Any(option => IsGiven(parsed, option)))

@@ -17,30 +17,37 @@ internal static class SmallWorldSearch
     public static int Run(SmallWorld form, ZooBug? bug, string? json)
     {
         Screen.Line($"{form.World.Name}, in its small form: {form.World.About}", "bold");
+        if (form.StageWith(bug: null, narrates: false).Differences.ToList() is [_, ..] differences)
+            Screen.Line($"unchecked: {string.Join(", ", differences)}", "grey");
         if (bug is not null) Screen.Line($"with bug {bug.Id}: {bug.Title}");
         var silence = Stopwatch.StartNew();
-        var (schedules, states, found) = form.Exhaust(bug, count =>
+        var (schedules, steps, states, found) = form.Exhaust(bug, count =>
         {
             if (silence.Elapsed < ProgressPause) return;
             silence.Restart();
             Screen.Line($"{count:N0} states so far", "grey");
         });
-        Screen.Line($"Coyote: {schedules:N0} schedules, {states.Count:N0} states");
-        var explored = found is null ? form.Explore(bug) : null;
+        Screen.Line($"Coyote: {schedules:N0} schedules, {steps:N0} steps, {states.Count:N0} states");
+        var (result, explored) = found is null ? form.Explore(bug) : default;
         if (json is not null)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(json))!);
             File.WriteAllText(json, new JsonObject
             {
                 ["scenario"] = form.World.Name,
+                ["form"] = form.Form,
                 ["bug"] = bug?.Id,
                 ["schedules"] = schedules,
+                ["steps"] = steps,
                 ["states"] = states.Count,
                 ["explorerStates"] = explored?.Count,
-                ["broken"] = found?.Broken.Invariant,
+                ["broken"] = (found?.Broken ?? result?.Violation?.Broken)?.Invariant,
             } + "\n");
         }
-        return found is null ? Compare(states, explored!, bug is null ? null : form) : Show(form, bug, found);
+        if (found is not null) return Show(form, bug, found);
+        if (result!.Fixpoint) return Compare(states, explored!, bug is null ? null : form);
+        Screen.Line($"BROKEN  our explorer reaches no fixpoint: {result}", "bold red");
+        return ExitCodes.Failure;
     }
 
     private static int Compare(IReadOnlySet<ulong> states, IReadOnlySet<ulong> explored, SmallWorld? withBug)
@@ -51,7 +58,7 @@ internal static class SmallWorldSearch
                 + $"explorer {explored.Except(states).Count():N0}", "bold red");
             return ExitCodes.Failure;
         }
-        Screen.Line($"our explorer, without reductions: the same {explored.Count:N0} states");
+        Screen.Line($"our explorer, without Coyote: the same {explored.Count:N0} states");
         Screen.Line("no schedule of this form breaks an invariant", "bold green");
         if (withBug is not null) Screen.Line($"The bug didn't show. Try {string.Join(", ", withBug.Bugs)}.");
         return ExitCodes.Success;
