@@ -47,7 +47,7 @@ public class ExploredWorldTests
 
     [Theory, MemberData(nameof(LongFixpoints)), Trait("Tier", "Nightly")]
     [InlineData("failover-crash"), InlineData("failover-silent"), InlineData("failover-stall")]
-    [InlineData("failover-slow-disks")]
+    [InlineData("failover-slow-disks"), InlineData("ensemble-id-fault"), InlineData("ensemble-id-upgrade")]
     public void A_long_search_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);
 
@@ -76,12 +76,12 @@ public class ExploredWorldTests
     }
 
     private static long SizeOf(StateCount count) =>
-        count.IsFixpoint && !ExploredWorlds.All.Any(w => w.Name == count.World && w.IsLong) ? count.States
+        count.IsFixpoint && !StateCounts.Worlds.Any(w => w.Name == count.World && w.IsLong) ? count.States
         : long.MaxValue;
 
     private static Exploration Explore(string name, Bounds bounds)
     {
-        var found = ExploredWorlds.All.Single(w => w.Name == name).Explore(new(0, true, bounds));
+        var found = StateCounts.Worlds.Single(w => w.Name == name).Explore(new(0, true, bounds));
         Assert.True(found.Violation is null, found.ToString());
         return found;
     }

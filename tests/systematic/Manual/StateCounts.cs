@@ -1,5 +1,6 @@
 using System.Globalization;
 using Reference.Checking;
+using Reference.Simulation.Ids;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Systematic.Manual;
@@ -19,7 +20,8 @@ internal static class StateCounts
     public static readonly GeneratedPart Part = new("states.md", "state counts");
 
     /// <summary>The worlds that <c>explore --list</c> shows, without those that contain a deliberate bug.</summary>
-    public static IEnumerable<ExploredWorld> Worlds => ExploredWorlds.All.Where(world => !world.HasBug);
+    public static IEnumerable<ExploredWorld> Worlds =>
+        ExploredWorlds.All.Concat(IdSetup.Explored).Where(world => !world.HasBug);
 
     public static Dictionary<string, StateCount> Read() => Part.Read()
         .Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Reference.Checking;
 using Reference.Checking.Tools;
+using Reference.Simulation.Ids;
 using Reference.Specifications.Catalog;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
@@ -12,7 +13,7 @@ namespace Reference.Commands;
 internal static class OurWorlds
 {
     public static ImmutableArray<ExploredWorld> ForExplorer() =>
-        [.. ExploredWorlds.All, ProgressChecks.Livelock, .. ExploredWorlds.Flawed];
+        [.. ExploredWorlds.All, .. OfHosts(), ProgressChecks.Livelock, .. ExploredWorlds.Flawed];
 
     public static ImmutableArray<Stage> ForRandomRuns() =>
         [.. EntriesForRandomRuns().Select(world => world.Make(Rules.Correct, [], null))];
@@ -23,6 +24,10 @@ internal static class OurWorlds
     /// <summary>The native executable leaves these out, so that the file stays small.</summary>
     public static ImmutableArray<WorldEntry> Hostile() =>
         RuntimeFeature.IsDynamicCodeSupported ? SpecifiedWorlds.All : [];
+
+    /// <inheritdoc cref="Hostile"/>
+    private static IEnumerable<ExploredWorld> OfHosts() =>
+        RuntimeFeature.IsDynamicCodeSupported ? IdSetup.Explored : [];
 
     /// <summary>Recreates the simulation in which a saved run happened, including any deliberate bug that the run
     /// used.</summary>

@@ -1,0 +1,79 @@
+using Reference.Checking;
+using Reference.Ensemble.Origins;
+using Reference.Zab;
+
+namespace Reference.Simulation.Ids;
+
+/// <summary>The properties of the id, and the words for a run that breaks one.</summary>
+internal sealed partial record IdWorld
+{
+    public const string
+        OneIdIsCommitted = "all servers commit the same id",
+        NoMemberIsRefused = "no server takes a member of its ensemble for a stranger",
+        IdGetsCommitted = "once nothing is in flight, a leader and its follower have stored a committed id";
+
+    private const ulong Commits = 1, Competes = 2, CatchesUp = 4;
+
+    /// <summary>The first id that any server has committed, even if a crash has made it forget that.</summary>
+    private ulong? _committed;
+
+    public static IReadOnlyList<string> Goals { get; } =
+        ["an id is committed", "two servers have different ids", "a leader catches up"];
+
+    private void Observe(IdHost host)
+    {
+        if (host.State.Leading?.CatchUp is not null) _last.Reached |= CatchesUp;
+        if (host.Own?.Committed is { } id)
+        {
+            _last.Reached |= Commits;
+            if (id.Value != (_committed ??= id.Value))
+                _last.Broken ??= new("ZAB-ID-1", OneIdIsCommitted, $"{TextOf(host)}, after {_committed:x16}");
+        }
+        for (var i = 0; i < IdSetup.Servers; i++)
+        {
+            var peer = Host(i);
+            if (host.Own?.Id is { } own && peer.Own?.Id is { } theirs && own.Value != theirs.Value)
+                _last.Reached |= Competes;
+            if (host.Refuses(peer.Id, peer.Own) && (_shared.Setup.Older == 0 || Hosts.Any(IsShutOut)))
+                _last.Broken ??= new("ZAB-ID-2", NoMemberIsRefused, $"{TextOf(host)}; {TextOf(peer)}");
+        }
+    }
+
+    /// <summary>Only the peers that have met a server's older release know why it has data without the id. It is
+    /// enough that one of them lets it in, since it then learns the id.</summary>
+    private bool IsShutOut(IdHost host) => Hosts.All(peer => peer.Id == host.Id || peer.Refuses(host.Id, host.Own));
+
+    private Broken? CheckProgress()
+    {
+        foreach (var (i, peer) in Pairs)
+            if (!Host(i).Writes.IsEmpty || !_links.Queue(i, peer).IsEmpty || AwaitsAlarm(i)) return null;
+        foreach (var (i, peer) in Pairs)
+            if (Host(i) is { Own: not null, State.IsEstablished: true } leader
+                && Host(peer) is { Own: not null } follower && Liveness.ServesUnder(follower.State, leader.State)
+                && (leader.Stored, follower.Stored) is not ({ IsCommitted: true }, { IsCommitted: true }))
+                return new("ZAB-ID-1", IdGetsCommitted, $"{TextOf(leader)}; {TextOf(follower)}");
+        return null;
+    }
+
+    private static string TextOf(object? part) => part switch
+    {
+        IdHost host => $"server {host.Id} has {TextOf(host.Own)}",
+        Origin origin => (origin.Id is null ? "no id" : $"id {origin.Id}") + (origin.IsStored ? "" : ", not stored")
+            + (origin.HasData ? ", with data" : ""),
+        _ => $"{part}",
+    };
+
+    private string TextOf(int kind, int i, int other) => kind switch
+    {
+        Persist => Host(i).Writes[0] is { } id ? $"disk: id {id}" : $"disk: {Host(i).Server.Pending[0]}",
+        Appoint => $"is named leader, and {other + 1} joins it",
+        Join => $"joins {other + 1}",
+        Propose => "proposes a transaction",
+        Crash => $"crashes after {Words.Count(other, "more write")}, and restarts",
+        Upgrade => $"stops after {Words.Count(other, "more write")}, and is upgraded",
+        Ring => "alarm",
+        Slow => $"gets the packets of {other + 1} late",
+        Connect => $"connects to {other + 1}",
+        _ => "runs a release without ids",
+    };
+}
