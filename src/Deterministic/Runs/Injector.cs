@@ -32,8 +32,10 @@ internal sealed class Injector(ClusterRun run)
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
-    /// <summary>Whether at most one ensemble server and one broker have an active fault.</summary>
-    public bool IsSurvivable => _faulty.Distinct().CountBy(server => server.IsBroker).All(kind => kind.Value <= 1);
+    /// <summary>Whether at most one ensemble server and one broker have an active fault. A broker that has ended
+    /// because a call failed counts until it has restarted.</summary>
+    public bool IsSurvivable => _faulty.Union(run.Servers.Where(server => server is { IsBroker: true, Process: null }))
+        .CountBy(server => server.IsBroker).All(kind => kind.Value <= 1);
 
     /// <summary>Tells the fault injector that the cluster has recovered from all data losses. Between two calls, the
     /// injector destroys data on at most one broker and one ZooKeeper server.</summary>

@@ -84,6 +84,16 @@ public class SimulatorTests
         Assert.Empty(Correct.Run(Plan.Draw(seed: 1, minutes: 30).First(plan => plan.Mix?.Focus == Focus.HalfDead))
             .Findings);
 
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-DISC-11")]
+    public void Leaders_catch_up_by_DIFF_TRUNC_and_SNAP()
+    {
+        var runs = Correct.RunAll([.. Plan.Draw(seed: 1, minutes: 102).Where(plan => plan.Mix!.HasFiveVoters)]);
+
+        Assert.Empty(runs[^1].Findings);
+        Assert.All(["Diff", "Trunc", "Snap"],
+            by => Assert.Contains(runs, r => r.Covered.Contains($"catch-up by {by}")));
+    }
+
     [Fact, Trait("Tier", "Full")]
     public void Calls_that_hang_crawl_fail_or_end_their_process_break_no_promise_and_repeat_exactly()
     {
