@@ -13,6 +13,9 @@ internal sealed partial class SickRun
     /// <summary>What docs/run/stalls.md promises beside one unfit server. Each further one gets two tries.</summary>
     private const int PauseMs = InitMs + SyncMs + 2 * TickMs;
 
+    /// <summary>A slow leader stays if it misses no timeout, and needs so many messages for its first write.</summary>
+    private const int StepsToCommit = 10;
+
     /// <summary>When a host has noticed that its event loop hangs (ZAB-LINK-5).</summary>
     private const int HangMs = InitMs + SyncMs / 2;
 
@@ -54,7 +57,9 @@ internal sealed partial class SickRun
     public Broken? ToEnd()
     {
         var limitMs = PauseMs * Math.Max(1, 2 * _world.Unfit - 1)
-            * (_sicknesses.Any(sick => sick.Symptom == Symptom.LateAlarms) ? ClockFactor : 1);
+            * (_sicknesses.Any(sick => sick.Symptom == Symptom.LateAlarms) ? ClockFactor : 1)
+            + _sicknesses.Where(sick => sick.Symptom is Symptom.SlowLinks or Symptom.SlowDisk)
+                .Select(sick => StepsToCommit * sick.Ms).DefaultIfEmpty().Max();
         foreach (var i in _world.All) Start(i);
         foreach (var (a, b) in _world.Pairs) Dial(a, b);
         After(LagMs - StartMs, CutLinks);

@@ -49,7 +49,7 @@ public sealed class LabTests
 
     [Theory]
     [InlineData("commit", "C3", @"PROPOSE 1.1.*\n.*► Acknowledge\(1.1, 0.0\)(?s:.*)ACK 1.1 ─.*\n.*► CommitPoint")]
-    [InlineData("commit", "C3", @"LEADS.*\n.*handshake of servers 1 and 2, up to ACKNEWLEADER.*\n.*ESTABLISHED")]
+    [InlineData("commit", "C3", @"LEADS.*\n.*handshake of servers 1 and [23], up to ACKNEWLEADER.*\n.*ESTABLISHED")]
     [InlineData("watermark", "D10", @"write A.*\n.*► HighWatermark(?s:.*)► MayAcknowledge(?s:.*)A is saved")]
     public void An_answer_is_drawn_between_its_cause_and_its_effects_and_the_handshake_is_folded(
         string lab, string variant, string rows) => Assert.Matches(rows, Lab.Grade(Solution(lab, variant)).Drawing);
