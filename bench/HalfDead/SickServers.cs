@@ -40,7 +40,7 @@ internal static class SickServers
         return [.. cluster.Ensemble.Except([leader])];
     }
 
-    /// <summary>All servers but 5 restart. Server 2 has lost its disk, and 4 reaches 3 slowly and 1 not at all.
+    /// <summary>All servers but 5 restart. Server 2 has lost its disk, and 4 hears 3 late and 1 not at all.
     /// Returns the only server that can lead.</summary>
     private static async Task<ClusterProcess[]> NewDiskAsync(LocalCluster cluster, Namespaces network)
     {
@@ -49,7 +49,7 @@ internal static class SickServers
         await Task.WhenAll(servers.Select(server => server.Ended));
         foreach (var file in Directory.GetFiles(servers[1].DataFolders[0], "*", SearchOption.AllDirectories))
             if (Path.GetFileName(file) != "myid") File.Delete(file);
-        network.Set(NetworkFault.Delay(numbers[3], SlowLinkMs, to: numbers[2]) with
+        network.Set(NetworkFault.Delay(numbers[2], SlowLinkMs, to: numbers[3]) with
         {
             Rules = NetworkFault.Cut(numbers[0], [numbers[3]]).Rules,
         });
