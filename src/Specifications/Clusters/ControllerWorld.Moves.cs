@@ -195,7 +195,12 @@ public sealed partial class ControllerWorld
                 MoveOf(t.Partition)?.Target.SequenceEqual(t.Replicas) == true));
         foreach (var p in KeptPartitions())
             Require("CTRL-ID-1", "each topic gets an id", HeardAssignment(p.Id.Topic)!.Id != TopicUuid.None);
-        foreach (var p in HeardPartitions())
+        CheckMovesHaveEnded(KeptPartitions());
+    }
+
+    private void CheckMovesHaveEnded(IEnumerable<Partition> partitions)
+    {
+        foreach (var p in partitions)
         {
             Require("CTRL-LIVE-9", "a move ends as soon as it can",
                 MoveOf(p.Id) is not { Target: not [] } move || !MayEnd(p, move.Origin, move.Target),

@@ -86,6 +86,8 @@ public sealed partial class ControllerWorld
                     && (HeardTopics.Contains(p.Topic) || !_vanished.Contains(p))));
             Expect(ControllerProgress.BrokersLearnTheStoredState,
                 (new(id, broker.Brokers, broker.Cache.RemoveRange(gone), broker.Commands), _ensemble.Store));
+            // A topic that is marked for deletion keeps moving until the brokers hear of the deletion (CTRL-MOVE-8).
+            if (!_wasDenied) CheckMovesHaveEnded(HeardPartitions().Where(p => broker.Cache.ContainsKey(p.Id)));
             Require("CTRL-LIVE-10", "a registered broker deletes the log of a partition that has moved away", _wasDenied
                 || HeardTopics.Except(_doomed).All(topic =>
                     !HeardAssignment(topic)!.Leftovers.Values.Any(left => left.Contains(id))));
