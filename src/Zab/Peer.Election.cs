@@ -129,7 +129,6 @@ public partial class Peer
             Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
             Following = new(FollowerStage.Asking, 0, Zxid.Zero),
             UnansweredVotes = 0,
-            ResentVotes = 0,
             Dropouts = [],
         };
         return SendCEpoch(following).Then([.. NotifyAll(following), new SetAlarm(Alarm.Discovery)]);

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>The rules for a server that ranks first in the election, but can't lead: its links may lose large packets,
-/// or keep breaking. Nobody has to know why. It counts its failures, and so sinks below the other candidates.</summary>
+/// <summary>The rules for a server that ranks first in the election, but can't lead: its links may lose large packets
+/// or keep breaking, or it may keep crashing. It counts its failures, and so sinks below other candidates.</summary>
 /// <remarks>The count is part of its vote, so all servers still agree on the best candidate. They wouldn't if each
 /// follower kept its own list of bad leaders.</remarks>
 public partial class Peer
@@ -19,14 +19,22 @@ public partial class Peer
     /// <summary>Once a server has led, or has followed one leader, for <c>initLimit</c>, its failures are forgiven.
     /// </summary>
     [Rule("ZAB-ELECT-10"), Rule("ZAB-ELECT-12")]
-    protected virtual Step OnBackoffEnds(NodeState s) => s.IsBackingOff
-        ? new(s with { IsBackingOff = false, Failures = 0 }, [])
+    protected virtual Step OnBackoffEnds(NodeState s) => HadTrouble(s)
+        ? new(s with { IsBackingOff = false, Failures = 0, ResentVotes = 0 }, [])
         : Ignore(s, "this server isn't backing off");
+
+    private static bool HadTrouble(NodeState s) => s.IsBackingOff || s.ResentVotes > 0;
+
+    /// <summary>Returns whether the host may forget a server's <see cref="Durable.EarlyCrashes"/>: it has run for
+    /// <c>initLimit</c>, or serves as a follower, and so hasn't kept the others from electing.</summary>
+    [Rule("ZAB-ELECT-14")]
+    public static bool HasSettled(NodeState s, long uptimeMs, AlarmTimes times) =>
+        s.Following?.Stage == FollowerStage.Serving || uptimeMs >= times.Of(Alarm.Synchronization);
 
     /// <summary>Notes a broken link, if this server waits for a quorum of votes or of acknowledgements. A peer that
     /// can't vote is noted too, or each of its new links could make this server a candidate for a moment.</summary>
-    /// <remarks>Links also close in an ordinary election, so they count only once it has lasted <c>syncLimit</c>.
-    /// </remarks>
+    /// <remarks>Links also close in an ordinary election, so they count only after <c>syncLimit</c>. Short terms
+    /// don't restart that time, or a leader that keeps crashing would shield a candidate with bad links.</remarks>
     [Rule("ZAB-ELECT-13")]
     protected virtual NodeState WithDropout(NodeState s, NodeId peer)
     {

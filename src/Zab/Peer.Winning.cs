@@ -48,7 +48,6 @@ public partial class Peer
             Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
             Leading = new(0, s.Durable.AcceptedEpoch, [], [], [], Zxid.Zero, Zxid.Zero),
             Settling = s.IsBackingOff,
-            ResentVotes = 0,
             Dropouts = [],
         };
         var step = new Step(leading, [.. NotifyAll(leading), new SetAlarm(Alarm.Discovery)]);

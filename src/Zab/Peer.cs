@@ -20,13 +20,15 @@ public partial class Peer(PeerSettings settings)
     /// <summary>Returns the state of a server that starts with this data on its disk. The server's first input must be
     /// <see cref="Started"/>.</summary>
     /// <remarks>The application must already have loaded the snapshot at which the history begins.</remarks>
-    [Rule("ZAB-DISK-3")]
+    [Rule("ZAB-DISK-3"), Rule("ZAB-ELECT-14")]
     public static NodeState Recover(Durable disk) => new()
     {
         Durable = disk,
         SyncedAcceptedEpoch = disk.AcceptedEpoch,
         SyncedCurrentEpoch = disk.CurrentEpoch,
         HasVote = disk.HasVote,
+        IsBackingOff = disk.EarlyCrashes > 1,
+        Failures = Math.Max(0, disk.EarlyCrashes - 1),
         Committed = disk.History.Base,
         Delivered = disk.History.Base,
     };
@@ -79,7 +81,7 @@ public partial class Peer(PeerSettings settings)
         Alarm.ElectionResend => OnElectionResend(s),
         Alarm.ElectionSettles => OnElectionSettles(s),
         Alarm.Discovery => OnDiscoveryLimit(s),
-        Alarm.Synchronization when s is { Phase: Phase.Broadcast, IsBackingOff: true } => OnBackoffEnds(s),
+        Alarm.Synchronization when s.Phase == Phase.Broadcast && HadTrouble(s) => OnBackoffEnds(s),
         Alarm.Synchronization => OnSynchronizationLimit(s),
         Alarm.Heartbeat => OnHeartbeat(s),
         Alarm.QuorumCheck => OnQuorumCheck(s),

@@ -60,8 +60,8 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>How many times this server has resent its vote since it last heard from its candidate.</summary>
     public int UnansweredVotes { get; init; }
 
-    /// <summary>How many times this server has resent a vote in this election, up to the count for <c>syncLimit</c>.
-    /// </summary>
+    /// <summary>How many times this server has resent a vote since it last kept a leader for <c>initLimit</c>, up to
+    /// the count for <c>syncLimit</c>.</summary>
     public int ResentVotes { get; init; }
 
     /// <summary>Whether the disk has finished no write for <c>syncLimit</c>. The next finished write clears this

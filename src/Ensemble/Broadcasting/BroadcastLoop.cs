@@ -62,6 +62,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     /// <summary>Runs until <see cref="Stop"/> is called.</summary>
     public Task RunAsync()
     {
+        CountStart();
         BeginProbe();
         _origin = _origin with { HasUserData = HasUserDataOnDisk() };
         _loop.Inbox.Post(new(null, new Started()));
@@ -256,6 +257,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         if (AllowsChanges) ReportZab();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
+        ForgetStartsIfSettled();
         Storage.Start();
         WatchDisk();
         _service.Flush();

@@ -60,6 +60,9 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>Queues the ensemble's id like a write, which <see cref="IdStored"/> reports.</summary>
     internal void Add(EnsembleId id) => _inbox.Add(id);
 
+    /// <summary>Queues a change to a file that nobody waits for.</summary>
+    internal void AddHint(Action<IDisk> change) => _inbox.Add(change);
+
     internal Action<EnsembleId> IdStored { get; init; } = _ => { };
 
     /// <summary>Starts the queued writes. If earlier writes are still in progress, the queued writes begin after
@@ -94,6 +97,7 @@ public sealed class EnsembleStorage : IDisposable
                     await IdFile.WriteAsync(_disk, id).ConfigureAwait(false);
                     IdStored(id);
                 }
+                else if (batch[i] is Action<IDisk> hint) hint(_disk);
                 else if (batch[i] is Write write)
                 {
                     if (write is AdoptFounders adopted) SaveFounders(adopted.Founders);

@@ -59,9 +59,8 @@ internal sealed class ServerFolders : IDisposable
         var id = IdFile.Read(_data);
         var recovered = Recovery.Run(Disk, log, _isObserver) with { Id = id };
         LogFolder.Record(_data, _logs);
-        return recovered.Durable.Founders is null && _founders is not null
-            ? recovered with { Durable = recovered.Durable with { Founders = _founders } }
-            : recovered;
+        var durable = recovered.Durable with { EarlyCrashes = StartsFile.Read(_data) };
+        return recovered with { Durable = durable with { Founders = durable.Founders ?? _founders } };
     }
 
     /// <summary>Stores the founders and the server's lines, once the folder is accepted. The earlier lines of unlisted

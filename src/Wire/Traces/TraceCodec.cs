@@ -75,6 +75,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(12, typeof(CommittedOffset), nameof(CommittedOffset.ExpiresMs))]
 [AddedInFormat(12, typeof(Settings), nameof(Settings.MaxTransactionBytes))]
 [AddedInFormat(13, typeof(Zab.Notification), nameof(Zab.Notification.CanVote))]
+[AddedInFormat(13, typeof(Zab.Durable), nameof(Zab.Durable.EarlyCrashes))]
 [AddedInFormat(13, typeof(Zab.Vote), nameof(Zab.Vote.Failures))]
 public sealed partial class TraceCodec
 {

@@ -7,14 +7,17 @@ namespace Reference.Worlds.Ensembles;
 /// never end, and a client keeps giving large writes to each leader.</summary>
 internal sealed partial class SickRun
 {
-    private const int TickMs = 1000, InitMs = 10 * TickMs, SyncMs = 5 * TickMs, StartMs = -9000, LagMs = -7500;
-    private const int WriteMs = 700, RestartMs = 3000, ClockFactor = 4, FewCounters = 12, MaxStoryLines = 40;
+    private const int TickMs = 1000, InitMs = 10 * TickMs, SyncMs = 5 * TickMs, StartMs = -10_000, LagMs = -7500;
+    private const int WriteMs = 700, RestartMs = 300, ClockFactor = 4, FewCounters = 12, MaxStoryLines = 40;
 
     /// <summary>What docs/run/stalls.md promises beside one unfit server. Each further one gets two tries.</summary>
     private const int PauseMs = InitMs + SyncMs + 2 * TickMs;
 
     /// <summary>A slow leader stays if it misses no timeout, and needs so many messages for its first write.</summary>
     private const int StepsToCommit = 10;
+
+    /// <summary>About how long a reconfig takes, so that the faults begin in any of its steps.</summary>
+    private const int ReconfigMs = 20;
 
     /// <summary>When a host has noticed that its event loop hangs (ZAB-LINK-5).</summary>
     private const int HangMs = InitMs + SyncMs / 2;
@@ -26,6 +29,7 @@ internal sealed partial class SickRun
     private readonly ZabServer[] _servers;
     private readonly PriorityQueue<Action, (long Ms, long Order)> _events = new();
     private readonly Dictionary<(int Server, object Name), long> _timers = [];
+    private readonly Dictionary<int, (int Count, long LastMs)> _unsettledStarts = [];
     private EnsembleHistory _history;
     private Draws _draws;
     private Broken? _broken;
@@ -63,6 +67,8 @@ internal sealed partial class SickRun
         foreach (var i in _world.All) Start(i);
         foreach (var (a, b) in _world.Pairs) Dial(a, b);
         After(LagMs - StartMs, CutLinks);
+        After(TickMs, () => Reconfigure(_world.OldVoters));
+        After(-StartMs - _draws.Below(ReconfigMs), () => Reconfigure(_world.NewVoters));
         After(-StartMs, BeginFaults);
         After(_draws.Below(WriteMs), Write);
         while (_broken is null && _wroteMs < _electedMs + PauseMs && _events.TryDequeue(out var happen, out var at))
@@ -82,6 +88,7 @@ internal sealed partial class SickRun
     private void BeginFaults()
     {
         CutLinks();
+        _unsettledStarts.Clear();
         foreach (var i in _world.All)
         {
             if (_world.Has(SickWorld.Snapshot)) Do(i, LocalMove.Snapshot);
@@ -100,8 +107,23 @@ internal sealed partial class SickRun
         After(WriteMs, Write);
     }
 
+    private void Reconfigure(IEnumerable<int> voters)
+    {
+        ImmutableSortedSet<NodeId> wanted = [.. voters.Select(i => new NodeId(i + 1))];
+        foreach (var i in _world.All.Where(i => _servers[i].State is { IsEstablished: true }))
+        {
+            var present = _setup.Peers[i].MembersOf(_servers[i].State!);
+            var members = present with { Voters = wanted, Observers = _setup.Members.Except(wanted) };
+            if (!present.Voters.SetEquals(wanted))
+                Take(i, new Proposed(new(BitConverter.GetBytes((int)_order)) { Members = members }));
+        }
+    }
+
     private void Start(int i)
     {
+        var crashes = _unsettledStarts.GetValueOrDefault(i).Count;
+        _unsettledStarts[i] = (crashes + 1, _nowMs);
+        _servers[i] = _servers[i] with { Disk = _servers[i].Disk with { EarlyCrashes = crashes } };
         Do(i, LocalMove.Start);
         if (MsOf(i, Symptom.KeepsCrashing) is > 0 and var ms) After(ms, () => Crash(i));
     }
@@ -129,6 +151,9 @@ internal sealed partial class SickRun
         var (before, input, step) = local.Core!.Value;
         (_servers[i], _history) = (local.Next, _history.After(new(i + 1), before, input, step));
         _broken ??= ZabWorld.Check(_setup, i, before, input, step) ?? ZabWorld.Check(_setup, i, _history, step.State);
+        if (_unsettledStarts.TryGetValue(i, out var starts)
+            && Peer.HasSettled(step.State, (_nowMs - starts.LastMs) * TickMs / OnClockOf(i, TickMs), _times))
+            _unsettledStarts.Remove(i);
         Observe(i, before, input, step);
         foreach (var (peer, message) in local.Links) Send(i, peer, message);
         foreach (var alarm in step.Effects.OfType<SetAlarm>().Select(set => set.Alarm))
@@ -165,13 +190,19 @@ internal sealed partial class SickRun
             (_written, _wroteMs) = (after.Delivered, Math.Max(0, _nowMs));
         if (before.Leading is null == after.Leading is null && before.IsEstablished == after.IsEstablished) return;
         if (_nowMs < 0) return;
+        if (before.Leading is null && after.Durable.History.Members is { IsJoint: true }) Reached |= 16;
 
-        // With few zxids, the leader has to keep changing.
-        if (after.IsEstablished && (_nowMs < PauseMs || !_world.Has(SickWorld.FewZxids))) _electedMs = _nowMs;
+        if (after.IsEstablished && (_nowMs < PauseMs || !MayLeadBriefly(i))) _electedMs = _nowMs;
         var what = after.IsEstablished ? $"leads epoch {after.Epoch}"
             : after.Leading is not null ? $"wins as {after.Vote}" : $"steps down on {input}";
         if (Story.Count < MaxStoryLines) Story.Add($"at {_nowMs} ms, server {i + 1} {what}");
     }
+
+    /// <summary>Terms keep ending if zxids run out, or if a leader fails less often than its own clock forgives that.
+    /// </summary>
+    private bool MayLeadBriefly(int i) =>
+        _world.Has(SickWorld.FewZxids)
+        || Math.Max(MsOf(i, Symptom.LinksFlap), MsOf(i, Symptom.KeepsCrashing)) > OnClockOf(i, InitMs);
 
     private bool Runs(int i) => _servers[i].State is not null && !Has(i, Symptom.HungLoop);
 

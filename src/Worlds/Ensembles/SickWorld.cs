@@ -9,7 +9,7 @@ internal sealed partial record SickWorld(
     [NotInFingerprint("the same in every state of a run")] Func<PeerSettings, Peer> Peers,
     [NotInFingerprint("the same in every state of a run")] ImmutableArray<string> Invariants) : IWorld<SickWorld>
 {
-    public const int Size = 0, Sicken = 1, Link = 2, Lag = 3, Event = 4, Run = 5;
+    public const int Size = 0, Sicken = 1, Link = 2, Lag = 3, Event = 4, Run = 5, Reconfig = 6;
 
     /// <summary>The delays of a cut link, and of one that takes longer to open than a candidate waits.</summary>
     public const int Cut = 0, Far = 60;
@@ -17,12 +17,17 @@ internal sealed partial record SickWorld(
     /// <summary>What can happen to all servers when the faults begin.</summary>
     public const int Snapshot = 1, Restart = 2, FewZxids = 4;
 
-    public static IReadOnlyList<string> Kinds { get; } = ["size", "sickness", "link", "lag", "event", "run"];
+    /// <summary>One server may be an observer throughout, or leave or join the voters just as the faults begin.
+    /// </summary>
+    public const int Observes = 1, Leaves = 2, Joins = 3;
+
+    public static IReadOnlyList<string> Kinds { get; } =
+        ["size", "sickness", "link", "lag", "event", "run", "reconfig"];
 
     public static IReadOnlyList<string> Goals { get; } =
     [
         "a server's rank sinks", "a leader catches up by DIFF", "a leader catches up by TRUNC",
-        "a leader catches up by SNAP",
+        "a leader catches up by SNAP", "a new leader inherits a reconfig",
     ];
 
     public Broken? Broken { get; private init; }
@@ -40,6 +45,10 @@ internal sealed partial record SickWorld(
     public IEnumerable<(int A, int B)> Pairs => from b in All from a in Enumerable.Range(0, b) select (a, b);
 
     public IEnumerable<int> All => Enumerable.Range(0, Servers);
+
+    public IEnumerable<int> OldVoters => Without(Observes, Joins);
+
+    public IEnumerable<int> NewVoters => Without(Observes, Leaves);
 
     /// <summary>The sick servers, and those that reach a quorum only with them. Each may get its turn as leader.
     /// </summary>
@@ -87,6 +96,9 @@ internal sealed partial record SickWorld(
 
     private IEnumerable<Move> Of(int kind) => Choices.Where(move => move.Kind == kind);
 
+    private IEnumerable<int> Without(params int[] roles) =>
+        All.Except(Of(Reconfig).Where(move => roles.Contains(move.Detail)).Select(move => move.Owner));
+
     private bool IsPossible(Move move) =>
         move.Kind == Size == Choices.IsEmpty && !Of(Run).Any()
         && this with { Choices = Choices.Add(move) } is var next && next.All.Any(next.IsHealthyHub);
@@ -94,7 +106,8 @@ internal sealed partial record SickWorld(
     private bool IsHealthyHub(int i) => IsHealthy(i) && ReachesQuorum(i, IsHealthy);
 
     private bool ReachesQuorum(int hub, Func<int, bool> counts) =>
-        2 * All.Count(i => counts(i) && (i == hub || DelayMs(i, hub) != Cut)) > Servers;
+        new[] { OldVoters, NewVoters }.All(voters => voters.Contains(hub)
+            && 2 * voters.Count(i => counts(i) && (i == hub || DelayMs(i, hub) != Cut)) > voters.Count());
 
     /// <summary>An answer that is listed twice is twice as likely.</summary>
     private IEnumerable<IEnumerable<Move>> Questions()
@@ -104,6 +117,9 @@ internal sealed partial record SickWorld(
         yield return SicknessesOf(All.Append(FirstLeader).Append(FirstLeader));
         // Drawing the first sickness again gives a run with only one.
         yield return SicknessesOf(All).Concat(Of(Sicken).Take(1).SelectMany(first => Enumerable.Repeat(first, 50)));
+        yield return from i in All
+                     from role in (int[])[0, 0, 0, Observes, Leaves, Joins]
+                     select new Move(Reconfig, i, 0, role);
         foreach (var (a, b) in Pairs)
             yield return from ms in (int[])[Cut, Cut, 1, 1, 1, 5, 20, Far] select new Move(Link, a, b, ms);
         foreach (var i in All) yield return from lags in (int[])[0, 0, 0, 1] select new Move(Lag, i, 0, lags);
@@ -124,6 +140,9 @@ internal sealed partial record SickWorld(
         if (move.Kind == Link)
             yield return $"link to {move.Other + 1} {(move.Detail == Cut ? "is cut" : $"takes {move.Detail} ms")}";
         if (move is { Kind: Lag, Detail: 1 }) yield return "has missed the last writes";
+        if (move is { Kind: Reconfig, Detail: Observes }) yield return "is an observer";
+        if (move is { Kind: Reconfig, Detail: Leaves }) yield return "is being removed from the voters";
+        if (move is { Kind: Reconfig, Detail: Joins }) yield return "is being added to the voters";
         if (move.Kind != Event) yield break;
         if ((move.Detail & Snapshot) != 0) yield return "all servers take a snapshot";
         if ((move.Detail & Restart) != 0) yield return "all servers restart";

@@ -103,7 +103,7 @@ internal sealed class Cluster : IAsyncDisposable
         Folder.Dispose();
     }
 
-    private static async Task UntilAsync(Func<bool> holds)
+    public static async Task UntilAsync(Func<bool> holds)
     {
         for (var left = TimeoutMs; !holds(); left -= PollIntervalMs)
         {

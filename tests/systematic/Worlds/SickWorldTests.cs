@@ -32,6 +32,20 @@ public class SickWorldTests
         Assert.Equal("ZAB-LIVE-5", BrokenBy(s => new CountsOnAnyFollower(s), scenario));
     }
 
+    [Fact, Trait("Rule", "ZAB-ELECT-14")]
+    public void Two_distant_servers_replace_a_leader_that_keeps_crashing()
+    {
+        Move[] scenario =
+        [
+            new(SickWorld.Size, 1, 0, 3), new(SickWorld.Sicken, 1, (int)Symptom.KeepsCrashing, 2000),
+            Sick(1, Symptom.LosesLargePackets), new(SickWorld.Link, 0, 2, SickWorld.Far),
+            new(SickWorld.Lag, 0, 0, 1), new(SickWorld.Lag, 1, 0, 1),
+        ];
+
+        Assert.Null(BrokenBy(s => new(s), scenario));
+        Assert.Equal("ZAB-LIVE-5", BrokenBy(s => new ForgetsCrashes(s), scenario));
+    }
+
     [Fact, Trait("Rule", "ZAB-INV-15")]
     public void A_vote_for_a_less_recent_candidate_is_found_after_the_first_election() => Assert.Equal("ZAB-INV-15",
         BrokenBy(s => new IgnoresZxids(s),
@@ -67,6 +81,12 @@ public class SickWorldTests
     private sealed class KeepsItsRank(PeerSettings settings) : Peer(settings)
     {
         protected override NodeState AfterFailure(NodeState s) => base.AfterFailure(s) with { Failures = 0 };
+    }
+
+    private sealed class ForgetsCrashes(PeerSettings settings) : Peer(settings), IModelExempt
+    {
+        protected override Step StartRound(NodeState s, int round) =>
+            base.StartRound(s.Round == 0 ? s with { Failures = 0, IsBackingOff = false } : s, round);
     }
 
     private sealed class ForgetsDropouts(PeerSettings settings) : Peer(settings)

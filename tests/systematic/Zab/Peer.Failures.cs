@@ -58,6 +58,26 @@ public class PeerFailuresTests
         Assert.True(Third.After(flapped, new Disconnected(Two)).State.IsBackingOff);
     }
 
+    [Fact, Trait("Rule", "ZAB-ELECT-13")]
+    public void The_time_spent_in_elections_is_forgotten_only_after_a_term_of_initLimit()
+    {
+        var joined = Third.After(Looking(Third), new AlarmFired(Alarm.ElectionResend),
+            One.Votes(One, 1, Standing.Leading)).State;
+        var lasting = Third.After(Established(Third) with { ResentVotes = 1 }, new AlarmFired(Alarm.Synchronization));
+
+        Assert.Equal((One, 1), (joined.Leader, joined.ResentVotes));
+        Assert.Equal(0, lasting.State.ResentVotes);
+    }
+
+    [Theory, InlineData(1, 3), InlineData(2, 1), Trait("Rule", "ZAB-ELECT-14")]
+    public void A_server_gives_way_after_its_second_early_crash(int crashes, int candidate) => Assert.Equal(candidate,
+        Third.After(Looking(Third, Durable.New with { EarlyCrashes = crashes }), One.Votes(One))
+            .State.Vote.Candidate.Value);
+
+    [Theory, InlineData(9_999, false), InlineData(10_000, true), Trait("Rule", "ZAB-ELECT-14")]
+    public void A_leader_has_settled_after_initLimit(int uptimeMs, bool hasSettled) =>
+        Assert.Equal(hasSettled, Peer.HasSettled(Established(Third), uptimeMs, new(1000, 10, 5)));
+
     [Theory, InlineData(false), InlineData(true), Trait("Rule", "ZAB-ELECT-7")]
     public void A_follower_without_a_vote_makes_nobody_a_candidate(bool hasVote)
     {

@@ -1,0 +1,29 @@
+using Reference.Ensemble.Storage;
+using Reference.Hosting;
+
+namespace Reference.Integration.Ensemble;
+
+[Trait("Rule", "ZAB-ELECT-14")]
+public sealed class CrashLoopTests
+{
+    [Fact]
+    public async Task A_server_counts_its_starts_until_it_follows_or_stops_cleanly_and_gives_way_after_two()
+    {
+        await using var cluster = new Cluster(settings => settings with { InitLimit = 1000 });
+        await cluster.WaitForLeaderAsync();
+        foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
+        using var disk = new FileDisk(cluster.Folder.At("3"));
+        StartsFile.Increment(disk);
+        StartsFile.Increment(disk);
+
+        cluster.Start(3);
+        await Cluster.UntilAsync(() => StartsFile.Read(disk) == 3);
+        cluster.Start(1);
+
+        Assert.Equal(1, await cluster.WaitForLeaderAsync());
+        await Cluster.UntilAsync(() => !disk.Exists(StorageNames.Starts));
+        Assert.True(File.Exists(cluster.Folder.At($"1/{StorageNames.Starts}")));
+        await cluster.StopAsync(1);
+        Assert.False(File.Exists(cluster.Folder.At($"1/{StorageNames.Starts}")));
+    }
+}
