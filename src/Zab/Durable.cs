@@ -17,8 +17,8 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     /// file.</summary>
     public ImmutableSortedSet<NodeId>? Founders { get; init; }
 
-    /// <summary>How many of the server's last runs in a row have crashed before <see cref="Peer.HasSettled"/> held. The
-    /// host counts them. If it leaves this at 0, a server in a crash loop can keep winning elections.</summary>
+    /// <summary>How often in a row the server has crashed before <see cref="Peer.IsPastStartup"/> held. The host
+    /// counts that. If it leaves this at 0, a server in a crash loop can keep winning elections.</summary>
     public int EarlyCrashes { get; init; }
 
     /// <summary>Whether the server already belongs to an ensemble: it has accepted an epoch, or has stored the

@@ -16,7 +16,9 @@ public partial class Peer
     [Rule("ZAB-DISC-10")]
     private static Leading WithFollowerAhead(Leading term, NodeId follower, AckEpoch m) => term with
     {
-        Ahead = [.. term.Ahead.Add(new(follower, m.CurrentEpoch, m.LastZxid)).OrderByDescending(Recency)],
+        // If equal histories kept their order of arrival, the turns of GiveUpEpoch could skip a follower.
+        Ahead = [.. term.Ahead.Add(new(follower, m.CurrentEpoch, m.LastZxid))
+            .OrderByDescending(Recency).ThenBy(history => history.Candidate)],
     };
 
     /// <summary>A leader whose epoch can't begin asks for a more recent history, by describing its own. After each
@@ -31,7 +33,8 @@ public partial class Peer
             [new Send(source.Candidate, AckEpochOf(s, promised: false))]);
     }
 
-    /// <summary>Returns whether a quorum has answered NEWEPOCH without being ahead of this history.</summary>
+    /// <summary>Returns whether a quorum has answered NEWEPOCH, without the followers that have promised and are ahead
+    /// of this history.</summary>
     private bool IsRecentEnough(NodeState s, Vote history) => IsQuorum(s, Voters(s.Leading!)
         .Where(l => l.Stage == LearnerStage.Promised).Select(l => l.Id).Append(Self)
         .Except(s.Leading!.Ahead.TakeWhile(other => Recency(other) != Recency(history)).Select(v => v.Candidate)));
@@ -62,9 +65,8 @@ public partial class Peer
                 Install(begun with { Committed = m.Zxid, Delivered = m.Zxid }, m).Then(new Restore(m.Zxid, m.Content)),
             (FollowerStage.Receiving, Propose m) when s.LastZxid.IsFollowedBy(m.Zxid) =>
                 Write(s, new Append(m.Zxid, m.Txn)),
-            // Clear the backoff, so that Leave begins a new one and counts no failure.
             (FollowerStage.Receiving, NewLeader) when s.LastZxid == source.LastZxid =>
-                Write(s with { IsBackingOff = false }, new EnterEpoch(source.CurrentEpoch))
+                Write(Excused(s), new EnterEpoch(source.CurrentEpoch))
                     .Then(n => Leave(n, "the leader has copied a more recent history, and needs a new epoch")),
             _ => Leave(s, "the follower's history doesn't fit the leader's"),
         };

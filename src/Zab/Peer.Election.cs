@@ -69,7 +69,8 @@ public partial class Peer
 
     private protected Step Cast(NodeState s, Vote vote)
     {
-        var voting = WithoutWait(s) with { Vote = vote, UnansweredVotes = 0, Dropouts = [] };
+        var voting = WithoutWait(s) with { Vote = vote, UnansweredVotes = 0 };
+        if (vote == OwnVote(s)) voting = voting with { Dropouts = [] };
         return new(voting, NotifyAll(voting));
     }
 
@@ -82,7 +83,8 @@ public partial class Peer
         if (s.Phase == Phase.Election)
             return Decide(informed).Then(n => EchoRound(n, m, s.Ballots.GetValueOrDefault(from)));
         if (IsLeader(s, from) && m.Standing != Standing.Leading) return Leave(informed, "the leader no longer leads");
-        if (s.Leading is not null && !IsSupported(informed)) return Leave(informed, "no quorum supports the leader");
+        if (s.Leading is not null && !IsSupported(informed))
+            return Leave(s.Epoch == 0 ? Excused(informed) : informed, "no quorum supports the leader");
         return RepeatLeader(s, from, m) with { State = informed };
     }
 

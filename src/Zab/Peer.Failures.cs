@@ -6,6 +6,10 @@ namespace Reference.Zab;
 /// follower kept its own list of bad leaders.</remarks>
 public partial class Peer
 {
+    /// <summary>A server that has recovered from a long crash loop must not rank far below a sick one, which would
+    /// have to fail that often before it gives way.</summary>
+    private const int MaxFailuresFromCrashes = 2;
+
     /// <summary>Returns whether a server that stops leading or following backs off.</summary>
     [Rule("ZAB-ELECT-10")]
     protected virtual bool BacksOffAfter(NodeState s) => s.Leading is not null;
@@ -16,25 +20,31 @@ public partial class Peer
     protected virtual NodeState AfterFailure(NodeState s) =>
         s with { IsBackingOff = true, Failures = s.Failures + (s.IsBackingOff ? 1 : 0), Dropouts = [] };
 
+    /// <summary>Lets a leader step down without a failure, because that only begins a new backoff. It isn't at fault if
+    /// it has caught up, or if a voter has found a better candidate just as it won.</summary>
+    [Rule("ZAB-ELECT-12")]
+    private static NodeState Excused(NodeState s) => s with { IsBackingOff = false };
+
     /// <summary>Once a server has led, or has followed one leader, for <c>initLimit</c>, its failures are forgiven.
     /// </summary>
     [Rule("ZAB-ELECT-10"), Rule("ZAB-ELECT-12")]
-    protected virtual Step OnBackoffEnds(NodeState s) => HadTrouble(s)
+    protected virtual Step OnBackoffEnds(NodeState s) => HasBackoffOrResentVotes(s)
         ? new(s with { IsBackingOff = false, Failures = 0, ResentVotes = 0 }, [])
         : Ignore(s, "this server isn't backing off");
 
-    private static bool HadTrouble(NodeState s) => s.IsBackingOff || s.ResentVotes > 0;
+    private static bool HasBackoffOrResentVotes(NodeState s) => s.IsBackingOff || s.ResentVotes > 0;
 
     /// <summary>Returns whether the host may forget a server's <see cref="Durable.EarlyCrashes"/>: it has run for
     /// <c>initLimit</c>, or serves as a follower, and so hasn't kept the others from electing.</summary>
     [Rule("ZAB-ELECT-14")]
-    public static bool HasSettled(NodeState s, long uptimeMs, AlarmTimes times) =>
+    public static bool IsPastStartup(NodeState s, long uptimeMs, AlarmTimes times) =>
         s.Following?.Stage == FollowerStage.Serving || uptimeMs >= times.Of(Alarm.Synchronization);
 
     /// <summary>Notes a broken link, if this server waits for a quorum of votes or of acknowledgements. A peer that
     /// can't vote is noted too, or each of its new links could make this server a candidate for a moment.</summary>
-    /// <remarks>Links also close in an ordinary election, so they count only after <c>syncLimit</c>. Short terms
-    /// don't restart that time, or a leader that keeps crashing would shield a candidate with bad links.</remarks>
+    /// <remarks>Links also close in an ordinary election, so they count only after <c>syncLimit</c>. That time adds
+    /// up over elections. Otherwise each brief term of a crashing leader would reset it, and a candidate with bad links
+    /// would never fail.</remarks>
     [Rule("ZAB-ELECT-13")]
     protected virtual NodeState WithDropout(NodeState s, NodeId peer)
     {

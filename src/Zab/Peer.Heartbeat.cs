@@ -14,7 +14,7 @@ public partial class Peer
         if (peer == Self) return Ignore(s, "a server needs no link to itself");
         if (s.Connected.Contains(peer)) return OnDisconnected(s, peer).Then(n => OnConnected(n, peer));
         var linked = s with { Connected = s.Connected.Add(peer) };
-        return s is { Phase: Phase.Election, IsStalled: false } && ChooseVote(linked) != s.Vote
+        return s is { Phase: Phase.Election, IsStalled: false } && HasVote(s) && ChooseVote(linked) != s.Vote
             ? Decide(linked)
             : new(linked, [new Send(peer, BallotOf(s))]);
     }

@@ -28,7 +28,7 @@ public partial class Peer(PeerSettings settings)
         SyncedCurrentEpoch = disk.CurrentEpoch,
         HasVote = disk.HasVote,
         IsBackingOff = disk.EarlyCrashes > 1,
-        Failures = Math.Max(0, disk.EarlyCrashes - 1),
+        Failures = Math.Clamp(disk.EarlyCrashes - 1, 0, MaxFailuresFromCrashes),
         Committed = disk.History.Base,
         Delivered = disk.History.Base,
     };
@@ -81,7 +81,7 @@ public partial class Peer(PeerSettings settings)
         Alarm.ElectionResend => OnElectionResend(s),
         Alarm.ElectionSettles => OnElectionSettles(s),
         Alarm.Discovery => OnDiscoveryLimit(s),
-        Alarm.Synchronization when s.Phase == Phase.Broadcast && HadTrouble(s) => OnBackoffEnds(s),
+        Alarm.Synchronization when s.Phase == Phase.Broadcast && HasBackoffOrResentVotes(s) => OnBackoffEnds(s),
         Alarm.Synchronization => OnSynchronizationLimit(s),
         Alarm.Heartbeat => OnHeartbeat(s),
         Alarm.QuorumCheck => OnQuorumCheck(s),

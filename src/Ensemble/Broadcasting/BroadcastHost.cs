@@ -54,7 +54,7 @@ internal sealed class BroadcastHost : IDisposable
         _loop.Stop();
         await first.ConfigureAwait(false);
         await _looping.ConfigureAwait(false);
-        _loop.ForgetStarts();
+        _loop.ResetEarlyCrashes();
         _storage.Close();
         await _storing.ConfigureAwait(false);
         await _loop.LastSnapshot.ConfigureAwait(false);     // it deletes files, which the next server may be reading

@@ -257,7 +257,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         if (AllowsChanges) ReportZab();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
-        ForgetStartsIfSettled();
+        WatchFailures();
         Storage.Start();
         WatchDisk();
         _service.Flush();

@@ -61,7 +61,7 @@ public sealed class EnsembleStorage : IDisposable
     internal void Add(EnsembleId id) => _inbox.Add(id);
 
     /// <summary>Queues a change to a file that nobody waits for.</summary>
-    internal void AddHint(Action<IDisk> change) => _inbox.Add(change);
+    internal void AddUnsyncedChange(Action<IDisk> change) => _inbox.Add(change);
 
     internal Action<EnsembleId> IdStored { get; init; } = _ => { };
 

@@ -59,7 +59,7 @@ internal sealed class ServerFolders : IDisposable
         var id = IdFile.Read(_data);
         var recovered = Recovery.Run(Disk, log, _isObserver) with { Id = id };
         LogFolder.Record(_data, _logs);
-        var durable = recovered.Durable with { EarlyCrashes = StartsFile.Read(_data) };
+        var durable = recovered.Durable with { EarlyCrashes = EarlyCrashesFile.Read(_data) };
         return recovered with { Durable = durable with { Founders = durable.Founders ?? _founders } };
     }
 

@@ -13,7 +13,7 @@ public static class StorageNames
     public const string MyId = "myid", Members = Folder + "/members", Lock = "lock";
     internal const string LogDir = Folder + "/logDir", LogOwner = Folder + "/owner", LogPrefix = Folder + "/log.";
     internal const string Committed = Folder + "/committed", EnsembleId = Folder + "/ensembleId";
-    internal const string Starts = Folder + "/unsettledStarts";
+    internal const string EarlyCrashes = Folder + "/earlyCrashes";
 
     /// <summary>Returns the zxid in the name of a log file or snapshot, or null if the name has another form.</summary>
     public static Zxid? ZxidOf(string name, string prefix)

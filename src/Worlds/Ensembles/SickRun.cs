@@ -29,7 +29,7 @@ internal sealed partial class SickRun
     private readonly ZabServer[] _servers;
     private readonly PriorityQueue<Action, (long Ms, long Order)> _events = new();
     private readonly Dictionary<(int Server, object Name), long> _timers = [];
-    private readonly Dictionary<int, (int Count, long LastMs)> _unsettledStarts = [];
+    private readonly Dictionary<int, (int Count, long LastMs)> _earlyStarts = [];
     private EnsembleHistory _history;
     private Draws _draws;
     private Broken? _broken;
@@ -88,7 +88,7 @@ internal sealed partial class SickRun
     private void BeginFaults()
     {
         CutLinks();
-        _unsettledStarts.Clear();
+        _earlyStarts.Clear();
         foreach (var i in _world.All)
         {
             if (_world.Has(SickWorld.Snapshot)) Do(i, LocalMove.Snapshot);
@@ -121,8 +121,8 @@ internal sealed partial class SickRun
 
     private void Start(int i)
     {
-        var crashes = _unsettledStarts.GetValueOrDefault(i).Count;
-        _unsettledStarts[i] = (crashes + 1, _nowMs);
+        var crashes = _earlyStarts.GetValueOrDefault(i).Count;
+        _earlyStarts[i] = (crashes + 1, _nowMs);
         _servers[i] = _servers[i] with { Disk = _servers[i].Disk with { EarlyCrashes = crashes } };
         Do(i, LocalMove.Start);
         if (MsOf(i, Symptom.KeepsCrashing) is > 0 and var ms) After(ms, () => Crash(i));
@@ -151,9 +151,9 @@ internal sealed partial class SickRun
         var (before, input, step) = local.Core!.Value;
         (_servers[i], _history) = (local.Next, _history.After(new(i + 1), before, input, step));
         _broken ??= ZabWorld.Check(_setup, i, before, input, step) ?? ZabWorld.Check(_setup, i, _history, step.State);
-        if (_unsettledStarts.TryGetValue(i, out var starts)
-            && Peer.HasSettled(step.State, (_nowMs - starts.LastMs) * TickMs / OnClockOf(i, TickMs), _times))
-            _unsettledStarts.Remove(i);
+        if (_earlyStarts.TryGetValue(i, out var starts)
+            && Peer.IsPastStartup(step.State, (_nowMs - starts.LastMs) * TickMs / OnClockOf(i, TickMs), _times))
+            _earlyStarts.Remove(i);
         Observe(i, before, input, step);
         foreach (var (peer, message) in local.Links) Send(i, peer, message);
         foreach (var alarm in step.Effects.OfType<SetAlarm>().Select(set => set.Alarm))

@@ -52,12 +52,16 @@ internal sealed partial record SickWorld(
 
     /// <summary>The sick servers, and those that reach a quorum only with them. Each may get its turn as leader.
     /// </summary>
-    public int Unfit => All.Count(i => !IsHealthy(i) || (ReachesQuorum(i, _ => true) && !IsHealthyHub(i)));
+    public int Unfit => All.Count(i => !IsHealthy(i)
+        || Configurations.Any(voters => ReachesQuorum(i, voters, _ => true) && !ReachesQuorum(i, voters, IsHealthy)));
 
     /// <summary>Whether the ensemble needs a longer <c>finalizeWait</c>. Otherwise a candidate can win again and again
     /// by a sick link, before a healthy one has reopened. docs/run/stalls.md has this limit.</summary>
     public bool NeedsLongerWait => Of(Link).Any(link => link.Detail == Far) && Sicknesses.Any(sick =>
         sick.Symptom is Symptom.LosesLargePackets or Symptom.ResetsOnLargePackets or Symptom.LinksFlap);
+
+    /// <summary>A server that has missed the reconfig still counts by the old voters.</summary>
+    private IEnumerable<int>[] Configurations => [OldVoters, NewVoters];
 
     private ImmutableArray<Move> Choices { get; init; } = [];
 
@@ -103,11 +107,11 @@ internal sealed partial record SickWorld(
         move.Kind == Size == Choices.IsEmpty && !Of(Run).Any()
         && this with { Choices = Choices.Add(move) } is var next && next.All.Any(next.IsHealthyHub);
 
-    private bool IsHealthyHub(int i) => IsHealthy(i) && ReachesQuorum(i, IsHealthy);
+    private bool IsHealthyHub(int i) =>
+        IsHealthy(i) && Configurations.All(voters => ReachesQuorum(i, voters, IsHealthy));
 
-    private bool ReachesQuorum(int hub, Func<int, bool> counts) =>
-        new[] { OldVoters, NewVoters }.All(voters => voters.Contains(hub)
-            && 2 * voters.Count(i => counts(i) && (i == hub || DelayMs(i, hub) != Cut)) > voters.Count());
+    private bool ReachesQuorum(int hub, IEnumerable<int> voters, Func<int, bool> counts) => voters.Contains(hub)
+        && 2 * voters.Count(i => counts(i) && (i == hub || DelayMs(i, hub) != Cut)) > voters.Count();
 
     /// <summary>An answer that is listed twice is twice as likely.</summary>
     private IEnumerable<IEnumerable<Move>> Questions()

@@ -13,17 +13,17 @@ public sealed class CrashLoopTests
         await cluster.WaitForLeaderAsync();
         foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
         using var disk = new FileDisk(cluster.Folder.At("3"));
-        StartsFile.Increment(disk);
-        StartsFile.Increment(disk);
+        EarlyCrashesFile.Increment(disk);
+        EarlyCrashesFile.Increment(disk);
 
         cluster.Start(3);
-        await Cluster.UntilAsync(() => StartsFile.Read(disk) == 3);
+        await Cluster.UntilAsync(() => EarlyCrashesFile.Read(disk) == 3);
         cluster.Start(1);
 
         Assert.Equal(1, await cluster.WaitForLeaderAsync());
-        await Cluster.UntilAsync(() => !disk.Exists(StorageNames.Starts));
-        Assert.True(File.Exists(cluster.Folder.At($"1/{StorageNames.Starts}")));
+        await Cluster.UntilAsync(() => !disk.Exists(StorageNames.EarlyCrashes));
+        Assert.True(File.Exists(cluster.Folder.At($"1/{StorageNames.EarlyCrashes}")));
         await cluster.StopAsync(1);
-        Assert.False(File.Exists(cluster.Folder.At($"1/{StorageNames.Starts}")));
+        Assert.False(File.Exists(cluster.Folder.At($"1/{StorageNames.EarlyCrashes}")));
     }
 }

@@ -46,6 +46,23 @@ public class SickWorldTests
         Assert.Equal("ZAB-LIVE-5", BrokenBy(s => new ForgetsCrashes(s), scenario));
     }
 
+    /// <summary>Each new link to server 4 makes server 3 a candidate for a moment, until 3 remembers that 4 can't vote.
+    /// </summary>
+    [Fact, Trait("Rule", "ZAB-ELECT-13"), Trait("Tier", "Full")]
+    public void Three_servers_elect_a_leader_although_the_fourth_has_a_hung_disk_and_links_that_keep_breaking() =>
+        Assert.Null(BrokenBy(s => new(s),
+            new(SickWorld.Size, 3, 0, 4), Sick(3, Symptom.HungDisk), Sick(3, Symptom.LinksFlap),
+            new(SickWorld.Link, 0, 1, 5), Cut(0, 2),
+            new(SickWorld.Link, 1, 2, SickWorld.Far), new(SickWorld.Link, 2, 3, SickWorld.Far),
+            new(SickWorld.Lag, 1, 0, 1), new(SickWorld.Event, 0, 0, SickWorld.Snapshot)));
+
+    [Fact, Trait("Rule", "ZAB-DISC-10")]
+    public void A_leader_catches_up_although_two_of_the_followers_that_are_ahead_lose_large_packets() =>
+        Assert.Null(BrokenBy(s => new(s),
+            new(SickWorld.Size, 0, 0, 5), Sick(0, Symptom.ResetsOnLargePackets), Sick(3, Symptom.LosesLargePackets),
+            Cut(0, 2), new(SickWorld.Link, 2, 3, SickWorld.Far), Cut(0, 4), Cut(2, 4), Cut(3, 4),
+            new(SickWorld.Lag, 1, 0, 1), new(SickWorld.Event, 0, 0, SickWorld.Snapshot | SickWorld.Restart)));
+
     [Fact, Trait("Rule", "ZAB-INV-15")]
     public void A_vote_for_a_less_recent_candidate_is_found_after_the_first_election() => Assert.Equal("ZAB-INV-15",
         BrokenBy(s => new IgnoresZxids(s),
@@ -70,6 +87,8 @@ public class SickWorldTests
 
     private static Move Sick(int server, Symptom symptom) =>
         new(SickWorld.Sicken, server, (int)symptom, Sickness.TimesMs[0]);
+
+    private static Move Cut(int a, int b) => new(SickWorld.Link, a, b, SickWorld.Cut);
 
     private static string? BrokenBy(Func<PeerSettings, Peer> peers, params Move[] scenario) => scenario
         .Append(new(SickWorld.Run, 0)).Aggregate(new SickWorld(peers, []), (world, move) => world.After(move)!)

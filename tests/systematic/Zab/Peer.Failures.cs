@@ -22,6 +22,14 @@ public class PeerFailuresTests
         Third.After(FailedTwice, One.Sends(Ballot(FailedTwice.Vote, 1, Standing.Looking)), Settles).State.Leading);
 
     [Fact, Trait("Rule", "ZAB-ELECT-12")]
+    public void A_new_leader_counts_no_failure_if_its_voters_have_found_a_better_candidate()
+    {
+        var left = Third.After(Leading(Third) with { IsBackingOff = true }, One.Votes(One), Two.Votes(One)).State;
+
+        Assert.Equal((Phase.Election, true, 0), (left.Phase, left.IsBackingOff, left.Failures));
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-12")]
     public void A_server_forgets_its_failures_beside_a_release_that_ignores_them()
     {
         var older = Ballot(new(One, 0, Zxid.Zero), 1, Standing.Looking) with { CanVote = null };
@@ -74,9 +82,23 @@ public class PeerFailuresTests
         Third.After(Looking(Third, Durable.New with { EarlyCrashes = crashes }), One.Votes(One))
             .State.Vote.Candidate.Value);
 
+    [Fact, Trait("Rule", "ZAB-ELECT-14")]
+    public void A_long_crash_loop_counts_as_only_two_failures() =>
+        Assert.Equal(2, Looking(Third, Durable.New with { EarlyCrashes = 4096 }).Vote.Failures);
+
+    [Fact, Trait("Rule", "ZAB-ELECT-4")]
+    public void A_server_without_a_vote_notifies_a_new_link_after_an_older_release_has_reset_its_failures()
+    {
+        var older = Ballot(new(One, 1, Z(1, 1)), 1, Standing.Looking) with { CanVote = null, HasAcceptedEpoch = true };
+        var reset = Third.After(Peer.Recover(Disk(1, 1) with { HasVote = false, EarlyCrashes = 2 }),
+            new Started(), new Connected(One), One.Sends(older)).State;
+
+        Assert.Contains(Third.Take(reset, new Connected(Two)).Effects, e => e is Send { Message: Notification });
+    }
+
     [Theory, InlineData(9_999, false), InlineData(10_000, true), Trait("Rule", "ZAB-ELECT-14")]
-    public void A_leader_has_settled_after_initLimit(int uptimeMs, bool hasSettled) =>
-        Assert.Equal(hasSettled, Peer.HasSettled(Established(Third), uptimeMs, new(1000, 10, 5)));
+    public void A_leader_is_past_its_startup_after_initLimit(int uptimeMs, bool isPast) =>
+        Assert.Equal(isPast, Peer.IsPastStartup(Established(Third), uptimeMs, new(1000, 10, 5)));
 
     [Theory, InlineData(false), InlineData(true), Trait("Rule", "ZAB-ELECT-7")]
     public void A_follower_without_a_vote_makes_nobody_a_candidate(bool hasVote)
