@@ -81,7 +81,7 @@ internal sealed class Injector(ClusterRun run)
             AtMs = fault.AtMs % LastingFaults.PhaseMs,
             LastsMs = fault.Kind is FaultKind.Kill or FaultKind.Isolation ? fault.LastsMs : 10 * Plan.MinuteMs,
         }, Task.CompletedTask, new(), survived.Task)));
-        if (phase is [{ Kind: FaultKind.WrongMtu }]) await run.Survival!.AwaitWriteAboveMtuAsync(afterMs: CueMs);
+        if (phase[0].Kind == FaultKind.WrongMtu) await run.Survival!.AwaitWritesAboveMtuAsync(afterMs: CueMs);
         await (phase.Find(fault => fault.Kind == FaultKind.ThinLinks) is { } thin
             ? run.Survival!.AwaitLargeWriteAsync(run.ServerOn(thin.Machine))
             : run.Survival!.AwaitWritersAsync("servers were half-dead", run.Scheduler.Random.Any(5000, 8000, 17_000)));

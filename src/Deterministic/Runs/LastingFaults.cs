@@ -47,8 +47,9 @@ internal static class LastingFaults
             if (atMs % Plan.MinuteMs == 0)
             {
                 yield return new(atMs, LastsMs, FaultKind.ThinLinks, random.Any(server, broker));
-                if (atMs > 0)
-                    yield return new(atMs, LastsMs, FaultKind.WrongMtu, server) { Cue = nameof(Zab.Proposed) };
+                if (atMs == 0) continue;
+                yield return new(atMs, LastsMs, FaultKind.WrongMtu, server) { Cue = nameof(Zab.Proposed) };
+                yield return new(atMs, LastsMs, FaultKind.WrongMtu, broker);
                 continue;
             }
             yield return new(atMs, LastsMs, random.Any(OfBoth), server);

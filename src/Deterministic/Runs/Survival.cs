@@ -3,6 +3,7 @@ using Reference.Chaos;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
 using Reference.Deterministic.Scheduling;
+using Reference.Deterministic.Visitors;
 
 namespace Reference.Deterministic.Runs;
 
@@ -63,13 +64,28 @@ internal sealed class Survival(ClusterRun run, ClusterAccess access, Workload wo
                 + "a second");
     }
 
-    /// <summary>Writes a value that one server's links can't carry, until the others have committed it.</summary>
-    public async Task AwaitWriteAboveMtuAsync(int afterMs)
+    /// <summary>Writes a znode and a record that one server's links can't carry, until the others have committed them.
+    /// </summary>
+    public async Task AwaitWritesAboveMtuAsync(int afterMs)
     {
         await Sleep(afterMs);
-        var (data, endMs) = (Blob.Of(new byte[4 * Injector.MtuBytes]), access.Clock.NowMs + LastingFaults.LastsMs);
+        var data = new byte[4 * Injector.MtuBytes];
+        await AwaitZnodeAsync(Blob.Of(data));
+        var endMs = access.Clock.NowMs + 3 * LastingFaults.LastsMs;
+        for (; access.Clock.NowMs < endMs; await Sleep(PollMs))
+            if (await run.Bystander.TryProduceAsync(data, acks: -1)) return;
+        run.Checker.NotHealed("no large record is acknowledged beside a wrong MTU: "
+            + Replication.Controllers.ClusterProgress.HealthyReplicasCommit);
+    }
+
+    /// <summary>Like a client that retries, this tries each server in turn. A sick leader stays until the value has
+    /// reached it.</summary>
+    private async Task AwaitZnodeAsync(Blob data)
+    {
+        var endMs = access.Clock.NowMs + LastingFaults.LastsMs;
+        var servers = run.EnsembleServers;
         for (var turn = 0; access.Clock.NowMs < endMs; await Sleep(PollMs))
-            if (await TryAsync(NewImpatientClient(run.ServerOn(turn++ % Plan.PerKind + 1)), async client =>
+            if (await TryAsync(NewImpatientClient(servers[turn++ % servers.Length]), async client =>
                 {
                     await client.CreateAsync($"{LargeZnode}-{turn}", data);
                     await client.DeleteAsync($"{LargeZnode}-{turn}");
@@ -78,8 +94,13 @@ internal sealed class Survival(ClusterRun run, ClusterAccess access, Workload wo
     }
 
     private ZooKeeperClient NewImpatientClient(Server server) => new(
-        new() { Connect = server.Address, SessionTimeoutMs = ShortSessionMs }, access.Network, access.Clock,
-        NullLogger.Instance);
+        new()
+        {
+            Connect = server.Address,
+            SessionTimeoutMs = ShortSessionMs,
+            Login = server.IsGuarded ? new(EnsembleLogin.Guest, Tenant.Password) : null,
+        },
+        access.Network, access.Clock, NullLogger.Instance);
 
     /// <summary>Returns whether a change is made, perhaps by an earlier attempt.</summary>
     private static async Task<bool> TryAsync(ZooKeeperClient client, Func<ZooKeeperClient, Task> change)

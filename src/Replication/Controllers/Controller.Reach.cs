@@ -43,7 +43,7 @@ public partial class Controller
         {
             Complaints = complaints,
             Heard = s.Reach.Heard.Add(m.Broker),
-            Missed = s.Reach.Missed.Remove(m.Broker),
+            Missed = IsFailing(s, m.Broker) ? s.Reach.Missed : s.Reach.Missed.Remove(m.Broker),
             Refusing = BrokerSet.Empty,
             YieldedEpoch = 0,
             YieldedFor = s.Reach.YieldedFor.Remove(m.Broker),
@@ -144,16 +144,34 @@ public partial class Controller
         Done(s with { Reach = s.Reach with { IsYielding = true } }, new SetAlarm(new StandAgain(), HeadStartMs));
 
     /// <summary>A controller that can't command a needed leader resigns, but only once for each, because there may be
-    /// no broker that reaches all leaders.</summary>
-    [Rule("CTRL-REACH-8")]
+    /// no broker that reaches all leaders. Likewise, it resigns only once because of its own links.</summary>
+    [Rule("CTRL-REACH-8"), Rule("CTRL-REACH-9")]
     private Step GiveWayOrCountRound(ControllerState s, SetAlarm next)
     {
         var needed = NeededLeaders(s, Silent(s).Except(s.Reach.YieldedFor));
+        var (yieldedFor, suspectsItself) = (s.Reach.YieldedFor, SuspectsOwnLinks(s));
+        if (suspectsItself && !yieldedFor.Contains(settings.Me)) needed = needed.Add(settings.Me);
         var rounds = needed.IsEmpty ? 0 : s.Reach.HelplessRounds + 1;
-        return PatientRounds + rounds < YieldRounds
-            ? CountRound(s).Then(s => Done(s with { Reach = s.Reach with { HelplessRounds = rounds } }, next))
-            : GiveWay(s, new() { YieldedFor = s.Reach.YieldedFor.Union(needed) },
-                $"it can't reach or replace the leaders on brokers {needed}, although their followers reach them");
+        if (PatientRounds + rounds >= YieldRounds)
+            return GiveWay(s, new() { YieldedFor = yieldedFor.Union(needed) }, needed.Contains(settings.Me)
+                ? "its requests or fetches fail with most brokers, although probes work. Check the MTU of its links"
+                : $"it can't reach or replace the leaders on brokers {needed}, although their followers reach them");
+
+        if (!suspectsItself && s.Outboxes.Values.All(outbox => outbox is { InFlight: null, IsFailing: false }))
+            yieldedFor = yieldedFor.Remove(settings.Me);
+        return CountRound(s).Then(s =>
+            Done(s with { Reach = s.Reach with { HelplessRounds = rounds, YieldedFor = yieldedFor } }, next));
+    }
+
+    /// <summary>Returns whether the controller's links to most brokers fail, although some answer its probes. Those are
+    /// small, so they get through a link that loses large packets.</summary>
+    [Rule("CTRL-REACH-9")]
+    protected virtual bool SuspectsOwnLinks(ControllerState s)
+    {
+        var heard = Others(s).Where(s.Reach.Heard.Contains).ToList();
+        var working = heard.Count(broker =>
+            !IsFailing(s, broker) && !Complains(s, broker, settings.Me) && !Complains(s, settings.Me, broker));
+        return working < heard.Count && 2 * (working + 1) < Others(s).Count + 1;
     }
 
     /// <summary>Returns the silent brokers that still lead a partition, or would lead one that has no leader, and that
@@ -189,13 +207,15 @@ public partial class Controller
     {
         var next = NextRound(s);
         s = s with { Reach = s.Reach with { Complaints = next.Complaints } };
-        var missed = s.Reach.Heard.IsEmpty ? next.Missed : next.Missed.Keys.ToImmutableSortedDictionary(
+        var missed = Responsive(s).IsEmpty ? next.Missed : next.Missed.Keys.ToImmutableSortedDictionary(
             broker => broker, broker => Math.Min(s.Reach.Missed.GetValueOrDefault(broker) + 1, PatientRounds));
         var isAccused = IsAccused(s);
         var stuck = s.Partitions
-            .Where(p => p.Value.State is { } state && (!state.Elr.IsEmpty || (isAccused && state.Leader == settings.Me))
+            .Where(p => p.Value.State is { } state && (!state.Elr.IsEmpty || s.Reach.Stuck.ContainsKey(p.Key)
+                    || (isAccused && state.Leader == settings.Me))
                 && IsStuck(s, p.Key, p.Value))
-            .ToImmutableSortedDictionary(p => p.Key, p => (p.Value.State!.Version, RoundsStuck(s, p.Key, p.Value) + 1));
+            .ToImmutableSortedDictionary(
+                p => p.Key, p => (p.Value.State!.LeaderEpoch.Value, RoundsStuck(s, p.Key, p.Value) + 1));
         var due = stuck.Where(p => p.Value.Item2 >= PatientRounds).Select(p => p.Key).ToImmutableArray();
         var counted = s with
         {
@@ -220,7 +240,9 @@ public partial class Controller
         var ready = BrokerSet.Of(view.Replicas.Where(replica => Complains(s, replica, state.Leader)));
         var isDeserted =
             state.Isr.Remove(state.Leader).IsSubsetOf(ready) && state.Leader == settings.Me && IsAccused(s);
-        return (isDeserted || state.Isr.Count < MinInsyncReplicas(s, id.Topic)) && CanCommit(s, id, view, ready);
+        // A follower's request may get through while the records don't. It then rejoins the ISR again and again.
+        var working = RoundsStuck(s, id, view) > 0 ? state.Isr.Except(ready) : state.Isr;
+        return (isDeserted || working.Count < MinInsyncReplicas(s, id.Topic)) && CanCommit(s, id, view, ready);
     }
 
     /// <summary>
@@ -292,12 +314,21 @@ public partial class Controller
         Refusing = s.Reach.Refusing,
         YieldedEpoch = s.Reach.YieldedEpoch,
         YieldedFor = s.Reach.YieldedFor,
-        Missed = Others(s).Except(s.Reach.Heard).ToImmutableSortedDictionary(broker => broker, _ => 0),
+        Missed = Others(s).Except(Responsive(s)).ToImmutableSortedDictionary(broker => broker, _ => 0),
         Complaints = s.Reach.Complaints.RemoveRange(s.Reach.Complaints.Keys.Except(s.Reach.Heard.Add(settings.Me))),
     };
 
     private static int RoundsStuck(ControllerState s, PartitionId id, PartitionView view) =>
-        s.Reach.Stuck.TryGetValue(id, out var stuck) && stuck.Version == view.State?.Version ? stuck.Rounds : 0;
+        s.Reach.Stuck.TryGetValue(id, out var stuck) && stuck.Epoch == view.State?.LeaderEpoch.Value ? stuck.Rounds : 0;
+
+    /// <summary>Returns the brokers that have answered a probe in this round, and whose last request hasn't failed. One
+    /// that answers only probes never learns that it leads.</summary>
+    [Rule("CTRL-REACH-4")]
+    private static BrokerSet Responsive(ControllerState s) =>
+        BrokerSet.Of(s.Reach.Heard.Where(broker => !IsFailing(s, broker)));
+
+    private static bool IsFailing(ControllerState s, BrokerId broker) =>
+        s.Outboxes.GetValueOrDefault(broker) is { IsFailing: true };
 
     private static BrokerSet Silent(ControllerState s) =>
         BrokerSet.Of(s.Reach.Missed.Where(missed => missed.Value >= PatientRounds).Select(missed => missed.Key));

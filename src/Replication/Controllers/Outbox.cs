@@ -35,6 +35,9 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     /// ends the pause.</summary>
     public bool IsBackingOff { get; init; }
 
+    /// <summary>Whether a request has timed out or lost its connection since the broker's last response.</summary>
+    internal bool IsFailing { get; init; }
+
     /// <summary>Adds a command to stop a replica. This command replaces an unsent command to lead or follow the same
     /// partition.</summary>
     public Outbox WithStop(StopOrder stop) =>
@@ -50,8 +53,12 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
 
     /// <summary>Returns a copy of this outbox with no request in flight. Called when the broker has
     /// responded.</summary>
-    public Outbox Acknowledged() =>
-        this with { InFlight = null, NeedsFirstMetadata = NeedsFirstMetadata && InFlight is not UpdateMetadata };
+    public Outbox Acknowledged() => this with
+    {
+        InFlight = null,
+        IsFailing = false,
+        NeedsFirstMetadata = NeedsFirstMetadata && InFlight is not UpdateMetadata,
+    };
 
     /// <summary>Puts the commands of a failed request back into the outbox, so that the controller sends them again.
     /// Skips any command that a newer command in the outbox has superseded.</summary>

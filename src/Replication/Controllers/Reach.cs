@@ -31,26 +31,28 @@ internal sealed partial record Reach : IFingerprinted
 
     /// <summary>
     /// For each broker, the number of consecutive probe rounds that it has missed while enough other brokers answered.
-    /// The number is 0 if too few did, and a broker that has answered has no entry.
+    /// The number is 0 if too few did, and a broker that has answered has no entry. A round also counts as missed if
+    /// the last request to the broker has failed.
     /// </summary>
     public ImmutableSortedDictionary<BrokerId, int> Missed { get; init; } =
         ImmutableSortedDictionary<BrokerId, int>.Empty;
 
     /// <summary>
-    /// The partitions that can't commit, because their followers can't reach the leader. Each entry has the version of
-    /// the partition's state, and the number of probe rounds for which it has been stuck in that version.
+    /// The partitions that can't commit, because their followers can't reach the leader. Each entry has the
+    /// partition's leader epoch, and the number of probe rounds for which it has been stuck in that epoch.
     /// </summary>
-    public ImmutableSortedDictionary<PartitionId, (int Version, int Rounds)> Stuck { get; init; } =
+    public ImmutableSortedDictionary<PartitionId, (int Epoch, int Rounds)> Stuck { get; init; } =
         ImmutableSortedDictionary<PartitionId, (int, int)>.Empty;
 
     /// <summary>The number of consecutive probe rounds in which the controller has reached too few brokers.</summary>
     public int LonelyRounds { get; init; }
 
     /// <summary>The number of consecutive probe rounds in which a partition has needed a silent broker that its
-    /// followers reach.</summary>
+    /// followers reach, or the controller has suspected its own links.</summary>
     public int HelplessRounds { get; init; }
 
-    /// <summary>The silent brokers for which this broker has resigned as controller, until they answer it.</summary>
+    /// <summary>The silent brokers for which this broker has resigned as controller, until they answer it. Its
+    /// own id is here if it has resigned because of its own links, until its requests get through.</summary>
     public BrokerSet YieldedFor { get; init; } = BrokerSet.Empty;
 
     /// <summary>

@@ -19,7 +19,16 @@ internal static class TimedClusterWorlds
         Graphs = new(Cuts) { OnlyLosesLeader = true, Rebalances = true, Graphs = BrokerGraph.WithMajority };
 
     public static WorldEntry Walked { get; } = Of("failover-brokers", "a busy controller, and 2 faults of any kind",
-        new([.. Enum.GetValues<Outage>().Except([None, Cuts])]) { Faults = 2, EndsAtAnyMoment = true, IsBusy = true });
+        new([.. Enum.GetValues<Outage>().Except([None, Cuts, Outage.Sickness])])
+        {
+            Faults = 2,
+            EndsAtAnyMoment = true,
+            IsBusy = true,
+        });
+
+    public static WorldEntry Sick { get; } = Of("failover-sick-broker",
+        "leaders are rebalanced, one has 1 or 2 lasting faults that break an assumption of the theorems",
+        new(Outage.Sickness) { Rebalances = true, RebalanceTicks = 30 });
 
     public static WorldEntry LostLeader { get; } =
         Of("failover-reach-leader", $"the leader {Links} for good", Reach with { OnlyLosesLeader = true });

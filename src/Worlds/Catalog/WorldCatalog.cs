@@ -89,6 +89,7 @@ public static class WorldCatalog
     [
         .. ConsumerWorlds.Walked, .. SmallCoreWorlds.Walked, HalfDeadWorlds.Disks, GateWorlds.Logins,
         LoginWorlds.Plain, LoginWorlds.Scram, LoginWorlds.Bearer, FailoverWorlds.Sick, .. ProgressChecks.Recoveries,
+        TimedClusterWorlds.Sick,
     ];
 
     /// <summary>Returns the simulation that has the given name, or null if there is none.</summary>

@@ -36,7 +36,10 @@ internal sealed partial record TimedBroker(RegistrarState Registration) : IFinge
     /// <summary>Whether the leader delays the replica's fetch until its state changes or the tick ends.</summary>
     public bool IsFetchHeld { get; init; }
 
-    /// <summary>For how many ticks the replica's request has waited on a dead link.</summary>
+    /// <summary>Whether the response to the replica's fetch was lost, so that the fetch has to time out.</summary>
+    public bool IsFetchLost { get; init; }
+
+    /// <summary>For how many ticks the replica's request has waited on a dead or slow link.</summary>
     public int FetchAge { get; init; }
 
     /// <summary>The brokers that the controller has yet to probe in this tick.</summary>

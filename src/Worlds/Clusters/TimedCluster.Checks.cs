@@ -26,7 +26,7 @@ internal sealed partial record TimedCluster
 
     private BrokerSet Healthy => _outage == Outage.Cuts ? _majority : All.Remove(Id(_victim));
 
-    private bool MustServe => _outage != Outage.Cuts || !_majority.IsEmpty;
+    private bool MustSettle => !IsSick && (_outage != Outage.Cuts || !_majority.IsEmpty);
 
     /// <summary>The ticks that recovery may take. spec/invariants.md explains the sums.</summary>
     private int Deadline => (_outage, IsController: ControllerId == Id(_victim)) switch
@@ -50,7 +50,7 @@ internal sealed partial record TimedCluster
 
     private void CheckDeadline()
     {
-        if (_ticksLeft > 0 || !MustServe) return;
+        if (_ticksLeft > 0 || !MustSettle) return;
         Check(ClusterProgress.HealthyReplicasCommit, (_isServed ? 0 : 1, 0), () => Missed(
             "Two healthy brokers commit nothing.", "Yet the client's record isn't acknowledged."));
         var unfinished = Unfinished();
@@ -123,11 +123,11 @@ internal sealed partial record TimedCluster
     }
 
     private void CheckIsInTime(string fact) => Check(ClusterProgress.FailoversEnd,
-        _ticksLeft != Overdue || !MustServe, () => Missed("A failover doesn't end.", fact));
+        _ticksLeft != Overdue || !MustSettle, () => Missed("A failover doesn't end.", fact));
 
     private void CheckRoles(int writer, BrokerSet had, BrokerSet has, string role)
     {
-        if (writer == Nobody || writer != _victim) return;
+        if (writer == Nobody || writer != _victim || IsSick) return;
         Check(ClusterProgress.HealthyBrokersKeepTheirRoles, (had, has, Healthy),
             () => ReachWorld.RoleLost(writer, had.Except(has).First(Healthy.Contains), role));
     }

@@ -21,11 +21,12 @@ internal sealed partial record TimedCluster
 
     private ImmutableArray<Promise> _acknowledged = [];
 
-    /// <summary>The leader in the metadata of a healthy broker. While links are cut, the producer asks all brokers, and
-    /// believes the latest leader epoch.</summary>
-    private int NamedLeader => Math.Max(Nobody, _outage == Outage.Cuts && _brokers.Any(b => b.Leader == Stored!.Leader)
-        ? Stored!.Leader.Value - 1
-        : _brokers[_victim == 0 ? 1 : 0].Leader.Value - 1);
+    /// <summary>The leader in the metadata of a healthy broker. While links may be cut, the producer asks all brokers,
+    /// and believes the latest leader epoch.</summary>
+    private int NamedLeader => Math.Max(Nobody,
+        _outage is Outage.Cuts or Outage.Sickness && _brokers.Any(b => b.Leader == Stored!.Leader)
+            ? Stored!.Leader.Value - 1
+            : _brokers[_victim == 0 ? 1 : 0].Leader.Value - 1);
 
     /// <summary>The producer waits for its response, unless it hears of another leader.</summary>
     private bool WantsToWrite => !_hasSent && (_awaited == Nobody || _awaited != NamedLeader);
@@ -62,6 +63,7 @@ internal sealed partial record TimedCluster
         var isSaved = answer.Error == ReplicaError.None;
         if (i == _awaited && answer.Token == 2 * _records) (_awaited, _isServed) = (Nobody, isSaved);
         if (!isSaved) return;
+        _pauseTicks = 0;
         var record = _replicas[i].Value.Disk.Records![(int)answer.BaseOffset];
         var copies = _replicas.Count(node => node.Value.Disk.Records!.Contains(record));
         _acknowledged = _acknowledged.Add(new(answer.BaseOffset, record, ReplicaOf(i).EnteredEpoch,
@@ -78,7 +80,7 @@ internal sealed partial record TimedCluster
 
     private void CreateNewTopic()
     {
-        _ticksLeft = Math.Max(_ticksLeft, Deadline);
+        if (!IsSick) _ticksLeft = Math.Max(_ticksLeft, Deadline);
         CreateTopic(NewTopic, [Id(1), Id(2), Id(0)], [Id(2), Id(0), Id(1)]);
     }
 

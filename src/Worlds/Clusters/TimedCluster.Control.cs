@@ -149,7 +149,7 @@ internal sealed partial record TimedCluster
         if (_brokers[from].DueTimeouts.Contains(Id(to)))
             Set(from, _brokers[from] with { DueTimeouts = _brokers[from].DueTimeouts.Remove(Id(to)) });
         StepController(from,
-            LinkOf(from, to) == Link.Open ? Obey(to, request) : new Unanswered(Id(to), request.BrokerEpoch));
+            CommandLinkOf(from, to) == Link.Open ? Obey(to, request) : new Unanswered(Id(to), request.BrokerEpoch));
     }
 
     /// <summary>No request overtakes another here, so the correlation ids needn't grow.</summary>

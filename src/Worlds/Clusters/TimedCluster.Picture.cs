@@ -21,7 +21,7 @@ internal sealed partial record TimedCluster : IPlayable<TimedCluster>, IComparab
                 : node with { SessionLeft = 1 - ((double)Unheard(i) / Setup.SessionTicks) })],
             Caption = (ControllerId is { } id ? $"Broker {id} is the controller." : "No broker is the controller.")
                 + (_outage == Outage.None ? "" : _outage == Outage.Cuts ? $" These links are cut: {_graph}."
-                    : $" Broker {_victim + 1} {TextOf(_outage)}.")
+                    : $" Broker {_victim + 1} {TextOf(_outage, _symptoms)}.")
                 + (_ticksLeft > 0 ? $" The cluster has {Words.Count(_ticksLeft, "tick")} to recover." : ""),
         };
     }
@@ -50,9 +50,11 @@ internal sealed partial record TimedCluster : IPlayable<TimedCluster>, IComparab
             Writes => Diagram.At(Diagram.Client, "writes"),
             ServeController => Diagram.At(node, $"asks to {ClusterText.Label(_brokers[i].ControllerRequests[0])}"),
             ServeReplica => Diagram.At(node, $"asks to {PartitionText.Label(_brokers[i].ReplicaRequests[0])}"),
-            Order when LinkOf(i, move.Other) != Link.Open => Diagram.At(node, $"can't reach broker {move.Other + 1}"),
+            Order when CommandLinkOf(i, move.Other) != Link.Open =>
+                Diagram.At(node, $"can't reach broker {move.Other + 1}"),
             Order => Diagram.At(node, $"tells broker {move.Other + 1} “{ClusterText.Label(OrderOf(i, move.Other))}”"),
-            Fetch when LinkOf(i, AskedBy(i)) != Link.Open => Diagram.At(node, $"can't fetch from {AskedBy(i) + 1}"),
+            Fetch when LinkOf(i, AskedBy(i)) != Link.Open || _brokers[i].IsFetchLost =>
+                Diagram.At(node, $"can't fetch from {AskedBy(i) + 1}"),
             Fetch => Diagram.At(node, _replicas[i].Value.Request is Fetch ? "fetches" : "compares its log"),
             Probe => Diagram.At(node, $"probes broker {move.Other + 1}"),
             ProbeController => Diagram.At(node, "probes the controller"),
@@ -66,7 +68,7 @@ internal sealed partial record TimedCluster : IPlayable<TimedCluster>, IComparab
             Mend => Diagram.At(node, "is back", kind: ChoiceKind.Restart),
             _ when move.Detail == (int)Outage.Cuts =>
                 Diagram.At(Diagram.Client, $"cuts {new BrokerGraph(move.Other)}", kind: ChoiceKind.OtherFault),
-            _ => Diagram.At(node, TextOf((Outage)move.Detail), kind: ChoiceKind.OtherFault),
+            _ => Diagram.At(node, TextOf((Outage)move.Detail, (BrokerSymptoms)move.Other), kind: ChoiceKind.OtherFault),
         };
     }
 
@@ -76,8 +78,9 @@ internal sealed partial record TimedCluster : IPlayable<TimedCluster>, IComparab
 
     IEnumerable<DiagramRow> IComparableWorld<TimedCluster>.ChangesSince(TimedCluster before) => _rows;
 
-    private static string TextOf(Outage outage) => outage switch
+    private static string TextOf(Outage outage, BrokerSymptoms symptoms) => outage switch
     {
+        Outage.Sickness => $"falls sick ({symptoms})",
         Outage.Kill => "is killed",
         Outage.PowerLoss => "loses power",
         Outage.Freeze => "freezes",

@@ -22,7 +22,8 @@ internal sealed partial record TimedCluster
         (_replicas, _breach) = (_replicas.SetItem(i, node), _breach ?? breach);
         if (!step.ToStore.IsEmpty)
             Set(i, _brokers[i] with { ReplicaRequests = _brokers[i].ReplicaRequests.AddRange(step.ToStore) });
-        if (node.Value.Request != before.Request) Set(i, _brokers[i] with { IsFetchHeld = false, FetchAge = 0 });
+        if (node.Value.Request != before.Request)
+            Set(i, _brokers[i] with { IsFetchHeld = false, IsFetchLost = false, FetchAge = 0 });
         foreach (var answer in step.ToProducers) AnswerClient(i, answer);
         if (NewsOf(before.State) == NewsOf(node.Value.State) && step.ToProducers.IsEmpty) return step;
 
@@ -35,9 +36,9 @@ internal sealed partial record TimedCluster
     private void AskLeader(int i)
     {
         var (leader, request, broker) = (AskedBy(i), _replicas[i].Value.Request, _brokers[i]);
-        var isReached = LinkOf(i, leader) == Link.Open;
+        var isReached = LinkOf(i, leader) == Link.Open && !broker.IsFetchLost;
         var unreached = isReached ? broker.Unreached.Remove(Id(leader)) : broker.Unreached.Add(Id(leader));
-        Set(i, broker with { Unreached = unreached, FetchAge = 0 });
+        Set(i, broker with { Unreached = unreached, FetchAge = 0, IsFetchLost = false });
         var epoch = (request as Fetch)?.LeaderEpoch ?? ((AskEpochEnd)request!).LeaderEpoch;
         if (!isReached) StepReplica(i, new LeaderUnreachable(epoch));
         else if (request is Fetch fetch) FetchFrom(leader, i, fetch);
@@ -46,6 +47,7 @@ internal sealed partial record TimedCluster
             var found = _cores.Replicas[leader].EpochEndOffset(ReplicaOf(leader), ask.LeaderEpoch, ask.Epoch);
             StepReplica(i, new EpochEndAnswered(ask.LeaderEpoch, ask.Epoch, found.Error, found.End));
         }
+        if (_brokers[i].IsFetchLost) Set(i, _brokers[i] with { Unreached = broker.Unreached });
         if (_replicas[i].Value.Request == request) Set(i, _brokers[i] with { IsFetchHeld = true });
     }
 
@@ -57,7 +59,8 @@ internal sealed partial record TimedCluster
         };
         if (StepReplica(leader, received).ToFollower is not { } answer) return;
         var reply = FetchReply.Of(_replicas[leader].Value.Disk, answer);
-        StepReplica(i, reply.Answer, reply);
+        if (reply.Records.Count > 0 && LosesRecords(leader, i)) Set(i, _brokers[i] with { IsFetchLost = true });
+        else StepReplica(i, reply.Answer, reply);
     }
 
     private void FireReplicaTimer(int i, ReplicaAlarm alarm)

@@ -17,6 +17,7 @@ internal sealed partial record TimedCluster
     private void EndTick()
     {
         if (!WantsToWrite) CheckDeadline();     // only the first record may wait for another tick
+        if (IsSick) EndSickTick();
         if (_breach is not null) return;
         (_ticksLeft, _hasSent, _isServed) = (Math.Max(Overdue, _ticksLeft - 1), false, false);
         AdvanceClock();
@@ -38,7 +39,8 @@ internal sealed partial record TimedCluster
                 var aged = replica.State with { Lead = lead with { Followers = [.. lead.Followers.Select(Aged)] } };
                 _replicas = _replicas.SetItem(i, _cores.ReplicaNodes.Of(replica with { State = aged }));
             }
-            var waits = IsRunning(i) && AskedBy(i) is var leader and not Nobody && LinkOf(i, leader) == Link.Dead;
+            var waits = IsRunning(i) && AskedBy(i) is var leader and not Nobody
+                && (LinkOf(i, leader) == Link.Dead || broker.IsFetchLost || IsSlow(i, leader));
             Set(i, broker with
             {
                 FetchAge = waits ? broker.FetchAge + 1 : 0,
@@ -86,17 +88,18 @@ internal sealed partial record TimedCluster
     {
         (_outage, _victim, _faults, _mayEvict) = (outage, i, _faults - 1, true);
         _ticksLeft = Deadline;
-        if (outage is Outage.Kill or Outage.PowerLoss)
-        {
-            var (disk, registration) = (_replicas[i].Value.Disk, _brokers[i].Registration);
-            var keepsTail = registration.TailKept && outage == Outage.Kill;
-            if (outage == Outage.PowerLoss) disk = disk.LoseFrom(disk.Flushed);
-            _replicas = _replicas.SetItem(i, Recovered(i, disk, keepsTail));
-            _controllers = _controllers.SetItem(i, _cores.ControllerNodes.Of(ControllerNode.Started));
-            Set(i, new(RegistrarState.Start(registration.Cluster, keepsTail)));
-            if (_awaited == i) _awaited = Nobody;
-        }
+        if (outage is Outage.Kill or Outage.PowerLoss) Crash(i, losesPower: outage == Outage.PowerLoss);
         if (outage is Outage.Kill or Outage.Refusal) UseAllLinks();
+    }
+
+    private void Crash(int i, bool losesPower)
+    {
+        var (disk, registration) = (_replicas[i].Value.Disk, _brokers[i].Registration);
+        var keepsTail = registration.TailKept && !losesPower;
+        _replicas = _replicas.SetItem(i, Recovered(i, losesPower ? disk.LoseFrom(disk.Flushed) : disk, keepsTail));
+        _controllers = _controllers.SetItem(i, _cores.ControllerNodes.Of(ControllerNode.Started));
+        Set(i, new(RegistrarState.Start(registration.Cluster, keepsTail)));
+        if (_awaited == i) _awaited = Nobody;
     }
 
     private void Cut(BrokerGraph graph)

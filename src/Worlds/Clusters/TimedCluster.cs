@@ -16,7 +16,7 @@ namespace Reference.Worlds.Clusters;
 /// copy of the world.</remarks>
 internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFromServers, IEndsQuietly
 {
-    // The kinds of events. In a move, Other names a broker or a graph, and Detail a timer or an outage.
+    // The kinds of events. In a move, Other names a broker, a graph or symptoms, and Detail a timer or an outage.
     internal const int Tick = 0;
 
     private const int Writes = 1, ServeController = 2, ServeReplica = 3, Order = 4, Fetch = 5, Probe = 6,
@@ -114,7 +114,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
 
     public void Moves(List<Move> moves)
     {
-        if (!MustServe && _ticksLeft == Overdue) return;    // controllers may take turns for ever
+        if (!MustSettle && _ticksLeft == Overdue) return;    // controllers may take turns for ever
         var first = moves.Count;
         AddDueMoves(moves);
         var isQuiet = moves.Count == first;
@@ -130,6 +130,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         var isAtRest = isQuiet && !WantsToWrite;
         if (Setup.IsBusy && isAtRest && !HasNewTopic) moves.Add(new(Create, 0));
         if (Setup.Outages is [Outage.Cuts]) AddCuts(isAtRest, moves);
+        else if (Setup.Outages is [Outage.Sickness]) AddSicknesses(isAtRest, moves);
         else AddOutages(isAtRest, moves);
     }
 
@@ -174,7 +175,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         foreach (var number in (ReadOnlySpan<int>)[(int)_outage, _victim, _faults, _ticksLeft, _records, _awaited])
             f.Add(number);
         foreach (var flag in (ReadOnlySpan<bool>)[_isEvenTick, _hasSent, _isServed, _mayEvict]) f.Add(flag);
-        f.Add(_graph.Bits);
+        foreach (var number in (ReadOnlySpan<int>)[_graph.Bits, (int)_symptoms, _pauseTicks]) f.Add(number);
         f.Add(_majority);
         return f.Value;
     }
@@ -208,7 +209,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
     {
         var (broker, node, endsRound) = (_brokers[i], _controllers[i].Value, false);
         foreach (var send in node.Awaited)
-            if (LinkOf(i, send.To.Value - 1) != Link.Dead || broker.DueTimeouts.Contains(send.To))
+            if (CommandLinkOf(i, send.To.Value - 1) != Link.Dead || broker.DueTimeouts.Contains(send.To))
                 moves.Add(new(Order, i, send.To.Value - 1));
         for (var t = 0; t < node.Timers.Length; t++)
         {
@@ -225,6 +226,8 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
     private bool IsFetchDue(int i) => AskedBy(i) is var leader and not Nobody && LinkOf(i, leader) switch
     {
         Link.Dead => _brokers[i].FetchAge >= (_brokers[i].Unreached.Contains(Id(leader)) ? 1 : FetchTicks),
+        _ when _brokers[i].IsFetchLost => _brokers[i].FetchAge >= FetchTicks,
+        _ when IsSlow(i, leader) => _brokers[i].FetchAge >= SlowFetchTicks,
         _ => !_brokers[i].IsFetchHeld,
     };
 
@@ -236,7 +239,8 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         _ => Nobody,
     };
 
-    private bool IsRunning(int i) => i != _victim || _outage is not (Outage.Kill or Outage.PowerLoss or Outage.Freeze);
+    private bool IsRunning(int i) =>
+        i != _victim || !(_outage is Outage.Kill or Outage.PowerLoss or Outage.Freeze || IsRestarting);
 
     private bool AnswersClients(int i) => IsRunning(i) && (i, _outage) != (_victim, Outage.Silence);
 
@@ -254,6 +258,8 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
         (Outage.PowerLoss or Outage.Freeze or Outage.Silence, _, To: true) => Link.Dead,
         (Outage.CutOff or Outage.Isolation or Outage.Hiding, From: false, To: true) => Link.Dead,
         (Outage.CutOff or Outage.Isolation, From: true, To: false) => Link.Dead,
+        _ when IsCutBySickness(from, to) => Link.Dead,
+        (_, _, To: true) when IsRestarting => Link.Refused,
         _ when !_graph.Connects(from, to) => _graph.Refuses ? Link.Refused : Link.Dead,
         _ => Link.Open,
     };
@@ -281,6 +287,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
             case Create: CreateNewTopic(); break;
             case Mend: EndOutage(); break;
             case Fail when move.Detail == (int)Outage.Cuts: Cut(new(move.Other)); break;
+            case Fail when move.Detail == (int)Outage.Sickness: Sicken(i, (BrokerSymptoms)move.Other); break;
             case Fail: BeginOutage(i, (Outage)move.Detail); break;
         }
     }

@@ -38,6 +38,9 @@ internal enum Outage
 
     /// <summary>The links of a <see cref="BrokerGraph"/> are cut. Clients reach all brokers.</summary>
     Cuts,
+
+    /// <summary>The broker has one or two <see cref="BrokerSymptoms"/> for good.</summary>
+    Sickness,
 }
 
 /// <summary>The faults and settings of a <see cref="TimedCluster"/>, whose tick is one round of probes.</summary>
@@ -58,8 +61,11 @@ internal sealed record TimedClusterSetup(params ImmutableArray<Outage> Outages)
     /// <summary>The graphs that <see cref="Outage.Cuts"/> can leave.</summary>
     public ImmutableArray<BrokerGraph> Graphs { get; init; } = BrokerGraph.WithCuts;
 
-    /// <summary>Whether the controller tries to give broker 1 its partition back in every other tick.</summary>
+    /// <summary>Whether the controller tries to give broker 1 its partition back.</summary>
     public bool Rebalances { get; init; }
+
+    /// <summary><c>leader.imbalance.check.interval.seconds</c>.</summary>
+    public int RebalanceTicks { get; init; } = 2;
 
     /// <summary>Whether a fault can end while messages are in flight.</summary>
     public bool EndsAtAnyMoment { get; init; }
@@ -89,7 +95,7 @@ internal sealed class TimedCores(TimedClusterSetup setup, Rules rules, Immutable
         {
             MinInsyncReplicas = setup.MinInSync,
             AutoLeaderRebalance = setup.Rebalances,
-            LeaderImbalanceCheckMs = 2 * TimedClusterSetup.TickMs,
+            LeaderImbalanceCheckMs = setup.RebalanceTicks * TimedClusterSetup.TickMs,
             Bulk = setup.IsBusy ? 1 : ControllerSettings.DefaultBulk,
         }));
 

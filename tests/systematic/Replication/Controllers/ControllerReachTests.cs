@@ -70,6 +70,17 @@ public class ControllerReachTests
         Assert.Equal("leader 2 isr [1,2]", $"leader {State.Leader} isr {State.Isr}");
     }
 
+    [Theory, Trait("Rule", "CTRL-REACH-4"), InlineData(new[] { 3 }, 2), InlineData(new[] { 2, 3 }, 3)]
+    public void A_leader_that_answers_only_probes_is_replaced_if_another_broker_gets_requests(int[] failing, int leader)
+    {
+        FailRequestsTo(failing);
+        Rounds(2, Two, Three);
+        Assert.Equal(Three, State.Leader);
+
+        Rounds(1, Two, Three);
+        Assert.Equal(leader, State.Leader.Value);
+    }
+
     [Theory, Trait("Rule", "CTRL-REACH-4"), InlineData(3, new[] { 1, 2, 3 }), InlineData(1, new[] { 3 })]
     public void An_unreachable_leader_stays_if_the_other_replicas_could_not_commit_without_it(int minInSync, int[] isr)
     {
@@ -99,6 +110,16 @@ public class ControllerReachTests
 
         Rounds(1, One, Two, Three);
         Assert.Equal(One, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-5")]
+    public void A_leader_is_replaced_although_the_followers_that_report_it_rejoin_the_ISR()
+    {
+        LoseFollowers(complaining: [One, Two]);
+        Rounds(2, One, Two, Three);
+        _cluster.SetIsr([1, 2, 3]);
+        Rounds(1, One, Two, Three);
+        Assert.Equal(Two, State.Leader);
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-5")]
@@ -280,6 +301,43 @@ public class ControllerReachTests
 
         Give(One, new AlarmFired(Assert.Single(_cluster.Nodes[One].Host.Alarms.OfType<StandAgain>())));
         Assert.Equal(One, _cluster.Active.Id);
+    }
+
+    [Theory, Trait("Rule", "CTRL-REACH-9"), InlineData(new[] { 2 }, false), InlineData(new[] { 2, 3 }, true)]
+    public void A_controller_resigns_after_five_rounds_if_most_brokers_answer_only_probes(int[] failing, bool resigns)
+    {
+        FailRequestsTo(failing);
+        Rounds(4, Two, Three);
+        Assert.Equal(One, _cluster.Active.Id);
+
+        Rounds(1, Two, Three);
+        Assert.Equal(resigns, _cluster.Active.Id != One);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-9")]
+    public void A_controller_resigns_for_failing_requests_again_only_after_all_its_requests_were_answered()
+    {
+        _cluster.Nodes[Two].IsPaused = _cluster.Nodes[Three].IsPaused = true;
+        FailRequestsTo([2, 3]);
+        Rounds(5, Two, Three);
+        Give(One, new AlarmFired(new StandAgain()));
+        FailRequestsTo([2, 3]);
+        Rounds(20, Two, Three);
+        Assert.Equal((One, 2), (_cluster.Active.Id, _cluster.Active.State.Epoch));
+
+        _cluster.Run();
+        Rounds(1, Two, Three);
+        FailRequestsTo([2, 3]);
+        Rounds(5, Two, Three);
+        Assert.False(_cluster.Nodes[One].State.IsController);
+    }
+
+    /// <summary>Creates a topic, whose first request to these brokers fails and isn't repeated yet.</summary>
+    private void FailRequestsTo(int[] brokers)
+    {
+        foreach (var id in Operator.Ids(brokers)) _cluster.Nodes[id].IsUp = false;
+        _cluster.Create(SmallCluster.Topic($"u{_cluster.Store.Zxid}", [], 1, 2, 3));
+        foreach (var id in Operator.Ids(brokers)) _cluster.Nodes[id].IsUp = true;
     }
 
     private BrokerId LeaderAfterRebalancing()
