@@ -11,6 +11,9 @@ internal static class Simulations
 {
     private const int RunsPerRound = 8, FirstStates = 200;
 
+    /// <summary>A single move of <c>failover-sick</c> runs a whole scenario, of about so many steps.</summary>
+    private const int StepsPerScenario = 2000;
+
     /// <summary>The simulations to run with random events. The list even includes simulations that were designed for
     /// exhaustive search. A search may have to stop early, and random runs can reach states that the search has
     /// missed.</summary>
@@ -29,7 +32,8 @@ internal static class Simulations
     public static Outcome Walk(Check check)
     {
         var result = Stages.First(stage => stage.World == check.Name).Simulate((ulong)check.Round, RunsPerRound);
-        return new(FailureOf(result.Found?.Broken)) { Goals = result.Reached, Steps = result.Steps };
+        var steps = check.Name == "failover-sick" ? result.Runs * StepsPerScenario : result.Steps;
+        return new(FailureOf(result.Found?.Broken)) { Goals = result.Reached, Steps = steps };
     }
 
     public static Outcome Explore(Check check)

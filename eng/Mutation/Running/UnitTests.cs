@@ -11,8 +11,8 @@ internal sealed class UnitTests(string folder)
     private readonly Assembly _tests =
         Assembly.Load(File.ReadAllBytes(Path.Combine(folder, $"{Sources.TestAssembly}.dll")));
 
-    /// <summary>Returns the unit tests of a protocol, except for tests that inject bugs themselves, and those that
-    /// need a fixture or an output from xUnit.</summary>
+    /// <summary>Returns the unit tests of a protocol, except for the nightly searches, tests that inject bugs
+    /// themselves, and those that need a fixture or an output from xUnit.</summary>
     public IEnumerable<Check> Of(Core core) =>
         from type in _tests.ExportedTypes
         where core.Owns($"src{type.FullName![Sources.TestAssembly.Length..].Replace('.', '/')}")
@@ -20,6 +20,7 @@ internal sealed class UnitTests(string folder)
         where type.GetConstructor(Type.EmptyTypes) is not null
         from method in type.GetMethods()
         where method.GetCustomAttribute<FactAttribute>() is { Skip: null }
+        where !method.CustomAttributes.Any(a => a.ConstructorArguments is [{ Value: "Tier" }, { Value: "Nightly" }])
         select new Check(Method.UnitTest, $"{type.FullName}.{method.Name}");
 
     /// <summary>Runs a unit test, and throws an exception if the test fails. A parameterized test runs once for each

@@ -1,0 +1,71 @@
+using Reference.Zab;
+using Reference.Zab.Reconfig;
+using static Reference.Specifications.Ensembles.RandomLines;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Whom a server dials, and whom it lets in.</summary>
+internal sealed partial class MembersWorld
+{
+    private const string LinkRule = "ZAB-RECONF-9", AdmissionRule = "ZAB-RECONF-12";
+
+    /// <summary>A peer's notification names other members, which may be outdated or those of a new ensemble.</summary>
+    private void Elect()
+    {
+        var lines = Dice.Lines().RemoveAll(line => LineOf(line.Node, [.. _stored, .. _file]) is not null);
+        var at = new Zxid(Dice.Near(LoggedAt.Value));
+        var ballot = new Notification(new(_self, 1, at), 1, Standing.Looking)
+        {
+            Members = ConfigOf(lines) with { At = at, Version = new(1) },
+            HasAcceptedEpoch = !Dice.OneIn(4),
+        };
+        Note(() => $"a peer has had {TextOf(lines)} since {at}");
+        _zab = _zab with { Ballots = _zab.Ballots.Add(Ids.First(id => id != _self), ballot) };
+        var isNews = ballot.HasAcceptedEpoch && (!IsLogged || at >= LoggedAt);
+        CheckLinks(Give(new ZabChanged(_zab, IsServing: false, HasStoredFounders: true)).Effects,
+            named: [.. _file, .. isNews ? lines : []]);
+    }
+
+    /// <param name="effects">What the server does.</param>
+    /// <param name="named">The servers that it needs besides its members.</param>
+    private void CheckLinks(ImmutableArray<ReconfigEffect> effects, ImmutableArray<ServerLine> named)
+    {
+        var links = effects.OfType<KeepLinks>().FirstOrDefault();
+        Require(LinkRule, "a server keeps its old quorum port exactly until the new one is committed",
+            links?.ClosesOldPort == (IsCommitted && _zab.Phase == Phase.Broadcast));
+        if (links is null) return;
+
+        ServerLine[] needed = [.. Members, .. _chosenBy == ChosenBy.Request ? [] : _file, .. named];
+        Require(LinkRule, "a server knows where its members are, and the servers that may become members",
+            Members.All(line => line.Host == Wildcard
+                || links.Contacts.Any(one => (one.Id, one.Host, one.Port) == (line.Id, line.Host, line.Port)))
+            && needed.DistinctBy(line => line.Id).All(line =>
+                line.Host == Wildcard || (LineOf(line.Node, links.Contacts) is not null && links.Admits(line.Node))));
+        Require(AdmissionRule, "a voter is let in, a stranger only with reconfigEnabled, and none is dialed",
+            Ids.All(id => VotersIn(_stored).Contains(id) ? links.Admits(id) : LineOf(id, needed) is not null
+                || (links.Admits(id) == _settings.AdmitsUnlisted && !links.Dialed.Contains(id))));
+        Require(LinkRule, "a server dials neither itself, nor a logged 0.0.0.0, nor anybody if its file names no host",
+            links.Dialed.All(id => id != _self && !NamesNoHost
+                && (LineOf(id, links.Contacts) is { Host: not Wildcard } || LineOf(id, _file) is not null)));
+        CheckDirections(links, areFilesAlike: _chosenBy == ChosenBy.ThisFile && !_settings.AdmitsUnlisted
+            && !_settings.WasEdited && (_zab.Leading is null || named.IsEmpty || HaveSameRoles(named, _file)));
+    }
+
+    private void CheckDirections(KeepLinks links, bool areFilesAlike)
+    {
+        var peers = links.Contacts.Select(line => line.Node).Where(id => id != _self).ToList();
+        Require(LinkRule, "a server listens on its own port, and without peers only with reconfigEnabled",
+            (links.Own?.Node ?? _self) == _self
+            && (peers is not [] || links.Own is not null == _settings.AdmitsUnlisted));
+        if (NamesNoHost || peers is []) return;
+        Require(LinkRule, "if a peer may have other lines, a server both dials it and listens",
+            areFilesAlike || (links.Dialed.SetEquals(peers) && links.Own is not null));
+        if (!areFilesAlike || LineOf(Dice.AnyIn(peers), _file) is not { Node: var peer }) return;
+
+        var theirs = Give(new ZabChanged(_zab, false, true), at: peer).Effects.OfType<KeepLinks>().Single();
+        var calls = (links.Dialed.Contains(peer) && theirs.Own is not null ? 1 : 0)
+            + (theirs.Dialed.Contains(_self) && links.Own is not null ? 1 : 0);
+        Require(LinkRule, "with equal files, two servers open one link, and two observers none",
+            calls == (IsListedVoter(peer) || IsListedVoter(_self) ? 1 : 0));
+    }
+}
