@@ -21,8 +21,7 @@ internal static class Unchecked
         StaleVotes = "stale votes" + Unsound,
         OtherHistories = Checking.IDiffersFromServers.OtherHistories,
         SomeOrders = "some orders" + Unsound,
-        TornReads = "torn reads" + Unsound,
-        SomeCheckpoints = "some checkpoints" + Unsound;
+        TornReads = "torn reads" + Unsound;
 
     private const string Unsound = " (unsound)";
 

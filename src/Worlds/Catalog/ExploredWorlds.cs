@@ -99,7 +99,7 @@ public static class ExploredWorlds
         Of("cluster-seat",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 expired session, the znode /controller "
             + "is deleted once",
-            ClusterWorlds.Cluster(crashes: 0, records: 0) with { ControllerRemovals = 1 }),
+            ClusterWorlds.Cluster(crashes: 0, records: 0) with { ControllerRemovals = 1 }) with { IsLong = true },
         Of("cluster-kill",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 record, 1 killed broker that refuses "
             + "connections",
@@ -121,15 +121,11 @@ public static class ExploredWorlds
             ClusterWorlds.Cluster(controllers: 1, crashes: 3, expands: 0, expiries: 0, onlyKills: true) with
             {
                 DiskLosses = 1,
-            }) with { IsLong = true },
+            }, triesTornReads: false) with { IsLong = true },
         Of("cluster-notes",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 record, 1 killed broker, leaders leave "
-            + "notes of ISR changes, controllers read znodes one by one",
-            ClusterWorlds.Cluster(brokers: 2, expiries: 0, onlyKills: true) with
-            {
-                NotifiesIsrChanges = true,
-                ReadsOneByOne = true,
-            }),
+            + "notes of ISR changes",
+            ClusterWorlds.Cluster(brokers: 2, expiries: 0, onlyKills: true) with { NotifiesIsrChanges = true }),
         Of("cluster-forged",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record, 1 client "
             + "that pretends to be a broker",
@@ -158,7 +154,7 @@ public static class ExploredWorlds
         Of("move-crash",
             "a partition moves from brokers 1 and 2 to 2 and 3: min.insync.replicas=2, 2 controllers, 1 record, "
             + "1 power loss",
-            MoveWorlds.Drain()) with { IsLong = true },
+            MoveWorlds.Drain(), triesTornReads: false) with { IsLong = true },
         .. TimedClusterWorlds.Explored,
         WithoutReductions(SmallCoreWorlds.Orders),
         WithoutReductions(SmallCoreWorlds.Joining),
@@ -166,7 +162,7 @@ public static class ExploredWorlds
         Of("isr-controller",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
             + "session, 1 power loss, 1 record, leaders never expand the ISR",
-            ClusterWorlds.Cluster(expands: 0)) with { IsLong = true },
+            ClusterWorlds.Cluster(expands: 0), triesTornReads: false) with { IsLong = true },
         Of("isr-controller-expand",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
             + "session, 1 power loss, 1 record, leaders may expand the ISR once",
@@ -310,14 +306,19 @@ public static class ExploredWorlds
         (narrates, reduced) => IsrWorld.Start(setup with { Narrates = narrates, Reduced = reduced }));
 
     /// <summary>Creates the catalog entry for a simulation in which controllers elect a partition's leaders.</summary>
-    private static ExploredWorld Of(string name, string about, ClusterSetup setup)
+    /// <remarks>Only the largest worlds do without torn reads, so that their searches end.</remarks>
+    private static ExploredWorld Of(string name, string about, ClusterSetup setup, bool triesTornReads = true)
     {
         return Reducible(name, about, nodes: 1,
             r => Explorer.Run(new ClusterModel(Start(false, r.Reduced, r.Seed), r.Seed), r.Bounds),
             (narrates, reduced) => Start(narrates, reduced, seed: 0));
 
-        ClusterWorld Start(bool narrates, bool reduced, ulong seed) => ClusterWorld.Start(
-            setup with { Reduced = reduced, Partition = setup.Partition with { Narrates = narrates, Seed = seed } });
+        ClusterWorld Start(bool narrates, bool reduced, ulong seed) => ClusterWorld.Start(setup with
+        {
+            Reduced = reduced,
+            ReadsOneByOne = triesTornReads,
+            Partition = setup.Partition with { Narrates = narrates, Seed = seed },
+        });
     }
 
     private static ExploredWorld Of(string name, string about, GroupSetup setup) => Reducible(name, about, nodes: 1,

@@ -55,8 +55,7 @@ public static class ProgressChecks
     /// <summary>The simulations in which the command <c>explore</c> looks for livelocks and deadlocks.</summary>
     public static ImmutableArray<ExploredWorld> Explored { get; } =
     [
-        ElectionCheck.OneCrash.With(Rules.Correct),
-        ElectionCheck.TwoCrashes.With(Rules.Correct),
+        ElectionCheck.TwoCrashes.With(Rules.Correct) with { Aliases = [ElectionCheck.OneCrash.Name] },
         ElectionCheck.SilentFailure.With(Rules.Correct),
         ElectionCheck.Frozen.With(Rules.Correct),
     ];

@@ -48,9 +48,13 @@ internal static class TransactionWorlds
         Explore("txn-2", Two(raisesEpoch: true, new() { Failovers = 1, LateMessages = 1 })) with { IsLong = true },
         Explore("txn39-2", Two(raisesEpoch: false, new() { Failovers = 1 })),
         // With a second transaction, a late message breaks this protocol: see Flawed.
-        Explore("txn39-2-late", new(2, 2, 1, RaisesEpoch: false) { Faults = new() { LateMessages = 1 } }),
-        Explore("txn39-2-late-failover",
-            new(2, 1, 1, RaisesEpoch: false) { Faults = new() { Failovers = 1, LateMessages = 1 } }),
+        Explore("txn39-2-late",
+            new(2, 2, 1, RaisesEpoch: false) { Faults = new() { LateMessages = 1 }, TriesAllOrders = true }),
+        Explore("txn39-2-late-failover", new(2, 1, 1, RaisesEpoch: false)
+        {
+            Faults = new() { Failovers = 1, LateMessages = 1 },
+            TriesAllOrders = true,
+        }),
         ExploredWorld.Of("producer-ids", ProducerIdWorld.About, () => new ProducerIdWorld(Rules.Correct)),
         ExploredWorld.Of("topic-ids", TopicIdWorld.About, () => new TopicIdWorld(Rules.Correct)),
     ];

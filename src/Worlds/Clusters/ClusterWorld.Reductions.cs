@@ -86,6 +86,13 @@ public sealed partial record ClusterWorld
         return state with { Outboxes = outboxes };
     }
 
+    /// <summary>Forgets that a request has failed. Only the rules for probes ask that, and this world has none.
+    /// </summary>
+    private static ControllerState WithoutFailure(ControllerState s, Input input) =>
+        input is Unanswered { Broker: var id } && s.Outboxes.TryGetValue(id, out var outbox)
+            ? s with { Outboxes = s.Outboxes.SetItem(id, outbox with { IsFailing = false }) }
+            : s;
+
     private bool KeepsMetadata(ControllerState s) => !_setup.Reduced || _setup.Deletions > 0 || s.Outboxes.IsEmpty;
 
     private ControllerRequest WithoutMetadata(ControllerRequest request, ControllerState sender) => request switch

@@ -200,7 +200,7 @@ public sealed partial record ClusterWorld
     private ControllerSteps.Checked TakeAndCheck(int i, Input input)
     {
         var step = new ControllerNode(Broker(i).Controller).Take(_setup.ControllerCores[i], input);
-        var state = WithoutMetadata(step.Node.State);
+        var state = WithoutMetadata(WithoutFailure(step.Node.State, input));
         var requests =
             from send in step.ToBrokers
             let request = WithoutMetadata(send.Request, state)

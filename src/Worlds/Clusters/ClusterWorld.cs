@@ -143,11 +143,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>, IDiffersFromSe
     private bool Narrates => _setup.Partition.Narrates;
 
     IEnumerable<string> IDiffersFromServers.Differences =>
-    [
-        Unchecked.Probes, Unchecked.LeaderRebalance,
-        .. Unchecked.If(!_setup.ReadsOneByOne, Unchecked.TornReads),
-        .. Unchecked.If(_setup.Partition.Crashes > 0, Unchecked.SomeCheckpoints),
-    ];
+        [Unchecked.Probes, Unchecked.LeaderRebalance, .. Unchecked.If(!_setup.ReadsOneByOne, Unchecked.TornReads)];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -75,8 +75,9 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
 
     IEnumerable<string> IDiffersFromServers.Differences =>
     [
-        Unchecked.Heartbeats, Unchecked.OtherHistories,
-        .. Unchecked.If(Ensemble.Setup.ReplacesVotes, Unchecked.StaleVotes, Unchecked.SomeOrders),
+        Unchecked.Heartbeats,
+        .. Unchecked.If(
+            Ensemble.Setup.ReplacesVotes, Unchecked.OtherHistories, Unchecked.StaleVotes, Unchecked.SomeOrders),
     ];
 
     /// <inheritdoc/>
@@ -105,6 +106,7 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(Ensemble.Fingerprint(seed));
+        if (!Ensemble.Setup.ReplacesVotes) Ensemble.Observed.AddTo(ref f);
         f.Add(TimeOuts);
         f.Add(ShortAlarms);
         return f.Value;

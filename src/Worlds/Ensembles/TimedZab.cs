@@ -24,7 +24,7 @@ public sealed partial record TimedZab(
     ZabWorld Ensemble, [NotInFingerprint("the same in every state of a run")] TimedSetup Setup,
     ImmutableArray<ServerClock> Clocks, ImmutableArray<ImmutableArray<int>> Arrivals,
     ImmutableArray<int> HealthyFor, ImmutableArray<int> DownFor, int Pauses)
-    : IWorld<TimedZab>, IDiffersFromServers, IEndsQuietly
+    : IWorld<TimedZab>, IEndsQuietly
 {
     private static readonly int Tick = ZabMoves.Kinds.Count, Pause = Tick + 1, Wake = Tick + 2;
 
@@ -69,8 +69,6 @@ public sealed partial record TimedZab(
             setup.Pauses);
         return world.WithArrivals(running, deliveredPair: -1);
     }
-
-    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.OtherHistories];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -151,6 +149,7 @@ public sealed partial record TimedZab(
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(Ensemble.Fingerprint(seed));
+        Ensemble.Observed.AddTo(ref f);
         for (var i = 0; i < Clocks.Length; i++)
             Clocks[i].AddTo(ref f, Ensemble.Servers[i].Alarms, Ensemble.Servers[i].Pending.IsEmpty);
         foreach (var arrivals in Arrivals)

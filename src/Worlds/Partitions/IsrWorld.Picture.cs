@@ -33,7 +33,8 @@ public sealed partial record IsrWorld
     Cause IComparableWorld<IsrWorld>.CauseOf(Move move)
     {
         var (me, broker) = (move.Owner + 1, Broker(move.Owner));
-        var checkpoint = move.Other == 1 ? " after it has saved its high watermark" : "";
+        var checkpoint = move.Other == 0 ? ""
+            : $" after it has saved {(move.Other == 1 ? "its" : "an older")} high watermark";
         return move.Kind switch
         {
             _ when IsHeldBack(move) => Diagram.At(me, move.Detail == 0 ? "delays its fetch" : "fails to send its fetch",

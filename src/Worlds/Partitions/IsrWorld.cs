@@ -101,8 +101,7 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>, IDiffersFromServers
         return setup.Reduced ? start.DeliverFirstOrders() : start;
     }
 
-    IEnumerable<string> IDiffersFromServers.Differences =>
-        [Unchecked.Controller, .. Unchecked.If(Setup.Crashes > 0, Unchecked.SomeCheckpoints)];
+    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.Controller];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -185,9 +184,11 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>, IDiffersFromServers
             moves.Add(new(Consume, i));
     }
 
+    /// <summary>The disk may have any earlier high watermark. <c>Move.Other</c> is 0 for none, 1 for the latest, 2 for
+    /// the one before, and so on.</summary>
     private void AddCrashMoves(int i, IsrBroker broker, List<Move> moves)
     {
-        for (var written = 0; written <= (broker.State.HighWatermark > 0 ? 1 : 0); written++)
+        for (var written = 0; written <= broker.State.HighWatermark; written++)
         {
             if (IsOnlyKilled(broker)) moves.Add(new(Crash, i, written, -1));
             for (var kept = 0; !IsOnlyKilled(broker) && kept <= broker.State.Log.End; kept++)
@@ -237,7 +238,7 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>, IDiffersFromServers
                 return ConsumeFrom(i).FinishMove(this);
             case Crash when CrashesLeft > 0 && move.Detail <= broker.State.Log.End
                 && move.Detail < 0 == IsOnlyKilled(broker):
-                var checkpoint = move.Other == 1 ? broker.State.HighWatermark : 0;
+                var checkpoint = move.Other > 0 ? Math.Max(0, broker.State.HighWatermark + 1 - move.Other) : 0;
                 return CrashBroker(i, broker, checkpoint, move.Detail).FinishMove(this);
         }
         if (broker.Leader is not (>= 0 and var leader)) return null;

@@ -85,8 +85,11 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
 
     /// <summary>Whether the events of different producers, and the arrival of refused messages, are tried in only one
     /// order where that can't matter.</summary>
-    public bool OrdersProducers => ForgetsStableRecords && !IsPlayed && Producers > 1 && LastEpoch == short.MaxValue
-        && Faults is { LateMessages: <= 1, Restarts: 0, Expiries: 0 };
+    public bool OrdersProducers => !TriesAllOrders && ForgetsStableRecords && !IsPlayed && Producers > 1
+        && LastEpoch == short.MaxValue && Faults is { LateMessages: <= 1, Restarts: 0, Expiries: 0 };
+
+    /// <summary>Whether to do without <see cref="OrdersProducers"/>, which can hide wrong code.</summary>
+    public bool TriesAllOrders { get; init; }
 
     /// <summary>Whether a user chooses the events.</summary>
     public bool IsPlayed { get; init; }

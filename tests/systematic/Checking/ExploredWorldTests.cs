@@ -33,7 +33,7 @@ public class ExploredWorldTests
     public void Every_listed_world_has_a_published_count() =>
         Assert.Equal(StateCounts.Worlds.Select(world => world.Name).Order(), Published.Keys.Order());
 
-    [Theory, InlineData("oracle-2-2"), InlineData("isr-crash"), InlineData("isr-3")]
+    [Theory, InlineData("oracle-2-2"), InlineData("isr-crash"), InlineData("isr-3"), InlineData("election-ends-1")]
     public void The_name_of_a_removed_world_stands_for_one_with_a_fixpoint(string name) =>
         Assert.True(Published[ExploredWorlds.All.Single(world => world.HasName(name)).Name].IsFixpoint);
 
@@ -48,6 +48,7 @@ public class ExploredWorldTests
     [Theory, MemberData(nameof(LongFixpoints)), Trait("Tier", "Nightly")]
     [InlineData("failover-crash"), InlineData("failover-silent"), InlineData("failover-stall")]
     [InlineData("failover-slow-disks"), InlineData("ensemble-id-fault"), InlineData("ensemble-id-upgrade")]
+    [InlineData("cluster-seat"), InlineData("cluster-kill")]
     public void A_long_search_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);
 
