@@ -22,11 +22,12 @@ internal sealed class Promises<TState>
 
     /// <summary>Describes the first committed write that a coordinator lacks after loading its log, or returns null.
     /// Clients see the loaded values, so those count as committed from now on.</summary>
+    /// <remarks>A broker that has registered again can load the log a second time in the same leader epoch.</remarks>
     public string? BrokenBy(TState loaded, int epoch)
     {
         foreach (var (key, writes) in _writes)
         {
-            var earlier = writes.Where(write => write.MayApply && write.Earliest.Epoch < epoch).ToList();
+            var earlier = writes.Where(write => write.MayApply && write.Earliest.Epoch <= epoch).ToList();
             var last = earlier.Where(write => write.IsPromised).MaxBy(write => write.Earliest)!;
             var source = earlier.Where(write => write.Latest.CompareTo(last.Earliest) >= 0 && write.IsIn(loaded))
                 .MinBy(write => write.Earliest);
