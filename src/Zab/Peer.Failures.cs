@@ -20,8 +20,8 @@ public partial class Peer
     protected virtual NodeState AfterFailure(NodeState s) =>
         s with { IsBackingOff = true, Failures = s.Failures + (s.IsBackingOff ? 1 : 0), Dropouts = [] };
 
-    /// <summary>Lets a leader step down without a failure, because that only begins a new backoff. It isn't at fault if
-    /// it has caught up, or if a voter has found a better candidate just as it won.</summary>
+    /// <summary>Clears the backoff, so that stepping down begins a new one and counts no failure. A leader isn't at
+    /// fault if it has caught up, or if a voter has found a better candidate just as it won.</summary>
     [Rule("ZAB-ELECT-12")]
     private static NodeState Excused(NodeState s) => s with { IsBackingOff = false };
 

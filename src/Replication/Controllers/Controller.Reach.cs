@@ -49,7 +49,7 @@ public partial class Controller
             YieldedFor = s.Reach.YieldedFor.Remove(m.Broker),
         };
         var heard = s with { Reach = reach };
-        if (Silent(s).Contains(m.Broker)) heard = RecheckSilentLeaders(heard);
+        if (Silent(s).Except(Silent(heard)).Contains(m.Broker)) heard = RecheckSilentLeaders(heard);
         return s.Reach.Refusing.Remove(m.Broker).Aggregate(Done(heard),
             (step, dead) => step.Then(s => OnConnectionRefused(s, new(dead, s.Brokers[dead].Epoch))));
     }
@@ -148,7 +148,7 @@ public partial class Controller
     [Rule("CTRL-REACH-8"), Rule("CTRL-REACH-9")]
     private Step GiveWayOrCountRound(ControllerState s, SetAlarm next)
     {
-        var needed = NeededLeaders(s, Silent(s).Except(s.Reach.YieldedFor));
+        var needed = NeededLeaders(s, Silent(s).Except(s.Reach.Heard).Except(s.Reach.YieldedFor));
         var (yieldedFor, suspectsItself) = (s.Reach.YieldedFor, SuspectsOwnLinks(s));
         if (suspectsItself && !yieldedFor.Contains(settings.Me)) needed = needed.Add(settings.Me);
         var rounds = needed.IsEmpty ? 0 : s.Reach.HelplessRounds + 1;
@@ -157,7 +157,7 @@ public partial class Controller
                 ? "its requests or fetches fail with most brokers, although probes work. Check the MTU of its links"
                 : $"it can't reach or replace the leaders on brokers {needed}, although their followers reach them");
 
-        if (!suspectsItself && s.Outboxes.Values.All(outbox => outbox is { InFlight: null, IsFailing: false }))
+        if (!suspectsItself && s.Outboxes.Values.All(outbox => outbox is { InFlight: null, Failures: 0 }))
             yieldedFor = yieldedFor.Remove(settings.Me);
         return CountRound(s).Then(s =>
             Done(s with { Reach = s.Reach with { HelplessRounds = rounds, YieldedFor = yieldedFor } }, next));
@@ -170,7 +170,7 @@ public partial class Controller
     {
         var heard = Others(s).Where(s.Reach.Heard.Contains).ToList();
         var working = heard.Count(broker =>
-            !IsFailing(s, broker) && !Complains(s, broker, settings.Me) && !Complains(s, settings.Me, broker));
+            !IsFailing(s, broker) && !CannotFetch(s, broker, settings.Me) && !CannotFetch(s, settings.Me, broker));
         return working < heard.Count && 2 * (working + 1) < Others(s).Count + 1;
     }
 
@@ -207,8 +207,10 @@ public partial class Controller
     {
         var next = NextRound(s);
         s = s with { Reach = s.Reach with { Complaints = next.Complaints } };
-        var missed = Responsive(s).IsEmpty ? next.Missed : next.Missed.Keys.ToImmutableSortedDictionary(
-            broker => broker, broker => Math.Min(s.Reach.Missed.GetValueOrDefault(broker) + 1, PatientRounds));
+        // A broker is to blame only if another one has done better.
+        var missed = next.Missed.Keys.ToImmutableSortedDictionary(broker => broker,
+            broker => (s.Reach.Heard.Contains(broker) ? Responsive(s) : s.Reach.Heard).IsEmpty ? 0
+                : Math.Min(s.Reach.Missed.GetValueOrDefault(broker) + 1, PatientRounds));
         var isAccused = IsAccused(s);
         var stuck = s.Partitions
             .Where(p => p.Value.State is { } state && (!state.Elr.IsEmpty || s.Reach.Stuck.ContainsKey(p.Key)
@@ -222,6 +224,7 @@ public partial class Controller
             Reach = next with { Missed = missed, Stuck = stuck },
             ToCheck = s.ToCheck.Union(due),
         };
+        if (Silent(s).Any(s.Reach.Heard.Except(Silent(counted)).Contains)) counted = RecheckSilentLeaders(counted);
         var silent = Silent(counted).Except(Silent(s)).Except(s.Doubted);
         counted = silent.Aggregate(counted, (s, broker) => RecheckReplicas(s, broker, view => view));
         return silent.IsEmpty && due.IsEmpty ? Done(counted) : Done(counted, new ReportUnreached(silent, due.Length));
@@ -247,11 +250,14 @@ public partial class Controller
 
     /// <summary>
     /// Returns whether at least two of this broker's followers can't fetch from it. A single report doesn't show who is
-    /// cut off, and that of a former follower may be out of date.
+    /// cut off.
     /// </summary>
-    private bool IsAccused(ControllerState s) => s.Reach.Complaints.Count(
-        report => report.Value.Contains(settings.Me)
-            && s.Partitions.Values.Any(p => p.State?.Leader == settings.Me && p.Replicas.Contains(report.Key))) > 1;
+    private bool IsAccused(ControllerState s) => s.Reach.Complaints.Keys.Count(b => CannotFetch(s, b, settings.Me)) > 1;
+
+    /// <summary>The report of a former follower doesn't count here, because it may be out of date.</summary>
+    private static bool CannotFetch(ControllerState s, BrokerId follower, BrokerId leader) =>
+        Complains(s, follower, leader)
+        && s.Partitions.Values.Any(p => p.State?.Leader == leader && p.Replicas.Contains(follower));
 
     /// <summary>
     /// Returns the brokers to treat as dead in a partition's next election: those that don't answer probes, and a
@@ -321,7 +327,7 @@ public partial class Controller
     private static int RoundsStuck(ControllerState s, PartitionId id, PartitionView view) =>
         s.Reach.Stuck.TryGetValue(id, out var stuck) && stuck.Epoch == view.State?.LeaderEpoch.Value ? stuck.Rounds : 0;
 
-    /// <summary>Returns the brokers that have answered a probe in this round, and whose last request hasn't failed. One
+    /// <summary>Returns the brokers that have answered a probe in this round, and whose requests aren't failing. One
     /// that answers only probes never learns that it leads.</summary>
     [Rule("CTRL-REACH-4")]
     private static BrokerSet Responsive(ControllerState s) =>

@@ -213,7 +213,7 @@ public partial class Controller
         s = Trust(s, m.Broker);
         if (m.Error == ErrorCode.StaleControllerEpoch)
             return StepDown(s, $"broker {m.Broker} knows of a later controller");
-        if (m.Error != ErrorCode.None) return BackOff(s, m.Broker, outbox with { IsFailing = false });
+        if (m.Error != ErrorCode.None) return BackOff(s, m.Broker, outbox with { Failures = 0 });
 
         var next = Post(s, m.Broker, outbox => outbox.Acknowledged());
         return request switch
@@ -230,7 +230,7 @@ public partial class Controller
             || outbox.Epoch != m.BrokerEpoch
             || outbox.InFlight is null)
             return Ignore(s, "no request to this broker is in flight");
-        return BackOff(s, m.Broker, outbox with { IsFailing = true });
+        return BackOff(s, m.Broker, outbox.IsFailing ? outbox : outbox with { Failures = outbox.Failures + 1 });
     }
 
     /// <summary>A request to a broker has failed, so the controller sends it again after a short wait. The controller

@@ -35,8 +35,13 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     /// ends the pause.</summary>
     public bool IsBackingOff { get; init; }
 
-    /// <summary>Whether a request has timed out or lost its connection since the broker's last response.</summary>
-    internal bool IsFailing { get; init; }
+    /// <summary>How many requests have timed out or lost their connection since the broker's last response, up to
+    /// two.</summary>
+    internal int Failures { get; init; }
+
+    /// <summary>One failure doesn't count, because a wide request may only need the longer timeout of its retry.
+    /// </summary>
+    internal bool IsFailing => Failures == 2;
 
     /// <summary>Adds a command to stop a replica. This command replaces an unsent command to lead or follow the same
     /// partition.</summary>
@@ -56,7 +61,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public Outbox Acknowledged() => this with
     {
         InFlight = null,
-        IsFailing = false,
+        Failures = 0,
         NeedsFirstMetadata = NeedsFirstMetadata && InFlight is not UpdateMetadata,
     };
 

@@ -32,7 +32,7 @@ internal sealed partial record Reach : IFingerprinted
     /// <summary>
     /// For each broker, the number of consecutive probe rounds that it has missed while enough other brokers answered.
     /// The number is 0 if too few did, and a broker that has answered has no entry. A round also counts as missed if
-    /// the last request to the broker has failed.
+    /// the last two requests to the broker have failed.
     /// </summary>
     public ImmutableSortedDictionary<BrokerId, int> Missed { get; init; } =
         ImmutableSortedDictionary<BrokerId, int>.Empty;

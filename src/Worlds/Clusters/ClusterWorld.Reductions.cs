@@ -90,7 +90,7 @@ public sealed partial record ClusterWorld
     /// </summary>
     private static ControllerState WithoutFailure(ControllerState s, Input input) =>
         input is Unanswered { Broker: var id } && s.Outboxes.TryGetValue(id, out var outbox)
-            ? s with { Outboxes = s.Outboxes.SetItem(id, outbox with { IsFailing = false }) }
+            ? s with { Outboxes = s.Outboxes.SetItem(id, outbox with { Failures = 0 }) }
             : s;
 
     private bool KeepsMetadata(ControllerState s) => !_setup.Reduced || _setup.Deletions > 0 || s.Outboxes.IsEmpty;

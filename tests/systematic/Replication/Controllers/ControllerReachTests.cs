@@ -332,11 +332,48 @@ public class ControllerReachTests
         Assert.False(_cluster.Nodes[One].State.IsController);
     }
 
-    /// <summary>Creates a topic, whose first request to these brokers fails and isn't repeated yet.</summary>
-    private void FailRequestsTo(int[] brokers)
+    [Fact, Trait("Rule", "CTRL-REACH-4"), Trait("Rule", "CTRL-REACH-9")]
+    public void One_failed_request_to_each_broker_changes_neither_leader_nor_controller()
+    {
+        FailRequestsTo([2, 3], retries: 0);
+        Rounds(20, Two, Three);
+        Assert.Equal((Three, One), (State.Leader, _cluster.Active.Id));
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-4")]
+    public void Failing_requests_to_one_broker_do_not_excuse_another_that_misses_the_probes()
+    {
+        _cluster = WithTopic(minInSync: 1, [3, 1]);
+        FailRequestsTo([2]);
+        Rounds(3, Two);
+        Assert.Equal(One, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-8")]
+    public void A_controller_does_not_resign_for_an_unreplicated_partition_on_a_broker_that_answers_only_probes()
+    {
+        _cluster = WithTopic(minInSync: 1, [3]);
+        FailRequestsTo([3]);
+        Rounds(20, Two, Three);
+        Assert.Equal(One, _cluster.Active.Id);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-9")]
+    public void A_controller_that_leads_nothing_ignores_the_reports_of_its_former_followers()
+    {
+        (_complainers, _unreached) = ([Two, Three], One);
+        Rounds(20, Two, Three);
+        Assert.Equal(One, _cluster.Active.Id);
+    }
+
+    /// <summary>Creates a topic, whose first request to these brokers fails. After the retries, which fail too, it
+    /// isn't repeated yet.</summary>
+    private void FailRequestsTo(int[] brokers, int retries = 1)
     {
         foreach (var id in Operator.Ids(brokers)) _cluster.Nodes[id].IsUp = false;
         _cluster.Create(SmallCluster.Topic($"u{_cluster.Store.Zxid}", [], 1, 2, 3));
+        for (var retry = 0; retry < retries; retry++)
+            foreach (var id in Operator.Ids(brokers)) Give(One, new AlarmFired(new RetryBroker(id)));
         foreach (var id in Operator.Ids(brokers)) _cluster.Nodes[id].IsUp = true;
     }
 
