@@ -33,8 +33,12 @@ public sealed partial record IsrWorld
     Cause IComparableWorld<IsrWorld>.CauseOf(Move move)
     {
         var (me, broker) = (move.Owner + 1, Broker(move.Owner));
-        var checkpoint = move.Other == 0 ? ""
-            : $" after it has saved {(move.Other == 1 ? "its" : "an older")} high watermark";
+        var checkpoint = move.Other switch
+        {
+            0 => "",
+            1 => " after it has saved its high watermark",
+            _ => $" with the older high watermark {broker.State.HighWatermark + 1 - move.Other} on its disk",
+        };
         return move.Kind switch
         {
             _ when IsHeldBack(move) => Diagram.At(me, move.Detail == 0 ? "delays its fetch" : "fails to send its fetch",
