@@ -8,13 +8,15 @@ namespace Reference.Systematic.Worlds;
 public class SickBrokerTests
 {
     [Fact, Trait("Tier", "Full")]
-    public void Writes_resume_beside_a_sick_broker() => Assert.Null(Search(Rules.Correct, runs: 100));
+    public void Acks_all_writes_resume_beside_a_broker_with_bad_links_or_a_crash_loop() =>
+        Assert.Null(Search(Rules.Correct, runs: 100));
 
     [Fact, Trait("Tier", "Nightly")]
-    public void Writes_resume_in_5_000_runs() => Assert.Null(Search(Rules.Correct, runs: 5_000));
+    public void Acks_all_writes_resume_beside_a_faulty_broker_in_5_000_random_runs() =>
+        Assert.Null(Search(Rules.Correct, runs: 5_000));
 
     [Fact, Trait("Tier", "Full"), Trait("Rule", "CTRL-REACH-9")]
-    public void The_search_finds_a_controller_that_never_suspects_its_own_links() =>
+    public void Writes_stop_if_a_controller_whose_requests_are_lost_never_resigns() =>
         Assert.Equal("CTRL-TIME-1", Search(Rules.Correct.With(typeof(TrustsItsLinks)), runs: 1000)?.Broken.Invariant);
 
     private static Finding? Search(Rules rules, int runs) =>
