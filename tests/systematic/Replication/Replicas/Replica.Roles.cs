@@ -17,6 +17,17 @@ public class ReplicaRolesTests
         Assert.NotNull(leader.Take(new LeaderAndIsrReceived(State(2, 3, All, version: 8), All, 2000)).Ignored);
     }
 
+    [Fact, Trait("Rule", "REPL-ROLE-1")]
+    public void A_stopped_leader_keeps_its_newer_partition_state_when_a_delayed_LeaderAndIsr_arrives()
+    {
+        var stopped = Leader().After(new LeaderAndIsrReceived(State(1, 3, [new(1), new(2)], version: 8), All, 2000))
+            .After(new StopReplicaReceived(new(3), Delete: false));
+
+        var resumed = stopped.Take(new LeaderAndIsrReceived(State(1, 3, All, version: 7), All, 3000));
+
+        Assert.Equal(8, resumed.State.Partition!.Version);
+    }
+
     [Fact, Trait("Rule", "REPL-ROLE-2"), Trait("Rule", "CTRL-FENCE-3")]
     public void A_controller_request_with_an_earlier_leader_epoch_is_refused()
     {
