@@ -32,7 +32,7 @@ public class TimedTests
     }
 
     [Theory, Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
-    [InlineData(2, 0, 0, 2, 1, 189_058)]
+    [InlineData(2, 0, 0, 2, 1, 2_330_331)]
     [Trait("Tier", "Nightly")]
     public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(
         int servers, int messageTicks, int diskTicks, int syncLimit, int pauses, long states)
