@@ -241,7 +241,8 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
         new(request.ClientSoftwareName == BrokerProbe.Name
             ? new ApiVersionsResponse
             {
-                UnreachedLeaders = inner?.Contacts.UnreachedLeaders ?? [],
+                UnreachedLeaders = [.. inner?.Contacts.UnreachedLeaders ?? [],
+                    .. cluster.IsEnsembleStalling ? [cluster.Settings.BrokerId] : Array.Empty<int>()],
                 SupportedFeatures = ApiVersionsAnswer.SupportedFeatures(),
             }
             : cluster.Settings.Node is not null ? ApiVersionsAnswer.OfNode(request, caller.Version, cluster.Features)

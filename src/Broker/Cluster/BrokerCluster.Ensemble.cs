@@ -17,6 +17,9 @@ public sealed partial class BrokerCluster
     private readonly SharedSync _sync = new();
     private readonly HashSet<(ConfigKind, string)> _unread = [];
 
+    /// <inheritdoc cref="ZooKeeperClient.IsStalling"/>
+    internal bool IsEnsembleStalling => _session.IsStalling;
+
     /// <summary>
     /// Returns whether the topic in ZooKeeper has the given id. If the broker knows no id, the result is true.
     /// </summary>
@@ -54,9 +57,27 @@ public sealed partial class BrokerCluster
     [Rule("CTRL-ID-2")]
     public Task<PartitionState?> ReadState(PartitionId partition, TopicUuid id) => Insist("read an ISR", async client =>
     {
+        if (_session.IsStalling && await ReadSuccessor(partition, id).ConfigureAwait(false) is { } replaced)
+            return replaced;
         // ZooKeeper completes earlier writes of this session before it responds to the sync.
         await EarlierIsrWrites.ConfigureAwait(false);
         await _sync.CatchUpAsync(client).ConfigureAwait(false);
+        return await ReadState(client, partition, id).ConfigureAwait(false);
+    });
+
+    /// <summary>Returns the partition's state if it names another leader. Only then is a read through another session
+    /// final, because this broker's unanswered ISR writes can no longer succeed.</summary>
+    [Rule("CTRL-REACH-10")]
+    private Task<PartitionState?> ReadSuccessor(PartitionId partition, TopicUuid id) =>
+        SecondSession.TryAsync(async client =>
+        {
+            await client.SyncAsync().ConfigureAwait(false);
+            var state = await ReadState(client, partition, id).ConfigureAwait(false);
+            return state?.Leader == Self ? null : state;
+        });
+
+    private static async Task<PartitionState?> ReadState(ZooKeeperClient client, PartitionId partition, TopicUuid id)
+    {
         var key = MetadataKey.Partition(partition);
         try
         {
@@ -68,7 +89,7 @@ public sealed partial class BrokerCluster
         {
             return null;
         }
-    });
+    }
 
     /// <summary>Reads the current controller epoch from ZooKeeper. Returns 0 if the epoch doesn't exist yet or can't be
     /// read.</summary>

@@ -36,6 +36,7 @@ public sealed partial class BrokerCluster : ICluster
     {
         (_settings, _session, _clock, _log, _closing) = (settings, session, clock, log, closing);
         Troubles = new(clock, log);
+        SecondSession = new(session.NewClient, settings.ZooKeeperSessionTimeoutMs / 2, clock, closing);
         Entities = new(this);
         Entities.Changed += changed =>
         {
@@ -98,6 +99,8 @@ public sealed partial class BrokerCluster : ICluster
     internal BackgroundTasks Background { get; } = new();
 
     internal EnsembleTroubles Troubles { get; }
+
+    internal SecondSession SecondSession { get; }
 
     /// <summary>The roles' epoch goes first, so that it is there for the first command that the new epoch admits.
     /// </summary>

@@ -26,7 +26,7 @@ public sealed class ServerLink : IDisposable
         (_connection, _clock, _gate) = (connection, clock, gate);
         Reader = new FrameReader(connection, maxFrameBytes) { PartArrived = () => LastHeardMs = clock.NowMs };
         Frames = new FrameWriter(connection, _ => connection.Abort());      // the next read reports the failure
-        _lastSentMs = _lastHeardMs = clock.NowMs;
+        OpenedMs = _lastSentMs = _lastHeardMs = clock.NowMs;
     }
 
     public FrameReader Reader { get; }
@@ -47,6 +47,12 @@ public sealed class ServerLink : IDisposable
         get => Volatile.Read(ref _lastHeardMs);
         set => Volatile.Write(ref _lastHeardMs, value);
     }
+
+    /// <summary>The time when the connection was opened, in milliseconds of the client's clock.</summary>
+    internal long OpenedMs { get; }
+
+    /// <summary>Whether all requests have their replies.</summary>
+    internal bool IsIdle => _inFlight.Count == 0;
 
     /// <summary>Whether a flush is scheduled. The flush will send all requests that are in the output buffer.</summary>
     public bool IsFlushScheduled { get; set; }

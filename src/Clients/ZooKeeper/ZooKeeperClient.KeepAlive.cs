@@ -7,6 +7,25 @@ public sealed partial class ZooKeeperClient
 {
     private const int MinGraceMs = 10;                   // time to handle messages that have already arrived
 
+    private int _silences;                               // consecutive connections that timed out
+
+    /// <summary>Whether servers accept the session, but requests don't get through: two connections in a row have
+    /// timed out, and the current one doesn't work yet. A link that loses only large packets does this.</summary>
+    internal bool IsStalling
+    {
+        get
+        {
+            lock (_gate) return _silences >= 2 && _link is not { IsIdle: true };
+        }
+    }
+
+    /// <summary>A connection works if it has answered all requests, and is a session timeout old. By then, callers have
+    /// repeated what the last one has failed. The caller must hold the client's lock.</summary>
+    private void ForgetSilencesIfWorking(ServerLink link)
+    {
+        if (link.IsIdle && link.LastHeardMs - link.OpenedMs >= TimeoutMs) _silences = 0;
+    }
+
     /// <summary>Sends a ping if the client has sent nothing for a third of the session timeout. Closes the connection
     /// if the server has sent nothing for two thirds of the session timeout.</summary>
     /// <remarks>The session must survive an overloaded thread pool, which is common while a process starts. So pings
@@ -50,6 +69,7 @@ public sealed partial class ZooKeeperClient
         if (silentMs < silenceMs || detached.IsCancellationRequested) return;
         _log.LogInformation("closes the connection to {Server}, which was silent for {Silence} ms",
             link.Server, silentMs);
+        lock (_gate) _silences++;
         link.Abort();
     }
 }

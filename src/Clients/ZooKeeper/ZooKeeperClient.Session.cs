@@ -211,6 +211,7 @@ public sealed partial class ZooKeeperClient
             {
                 link.LastHeardMs = _clock.NowMs;
                 while (link.Reader.TryRead(out var frame)) Handle(link, frame.Span);
+                if (_silences > 0) lock (_gate) ForgetSilencesIfWorking(link);
             }
         }
         catch (IOException e)

@@ -135,6 +135,12 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.Connections.KafkaServer/<AdmitAsync>", "MoveNext", "Remove"),
         LeftOut("overtaken-request", "A write begins while its connection's earlier requests are still in flight.",
             "Broker.Connections.RequestOrder", "TryEnter", "MustFollow"),
+        LeftOut("stalled-controller", "A controller whose requests to the ensemble stall keeps /controller.",
+            "Broker.Cluster.StalledController", "OnDisconnected", "get_IsStalling"),
+        LeftOut("stalled-leader", "A broker whose requests to the ensemble stall doesn't tell the controller.",
+            "Broker.RequestTable", "ListVersions", "get_IsEnsembleStalling"),
+        LeftOut("stalled-reads", "A leader whose requests to the ensemble stall never learns of its successor.",
+            "Broker.Cluster.BrokerCluster/", "MoveNext", "get_IsStalling"),
         new("repeated-add", "Each partition joins a transaction by itself, and a retry queues behind its first try.",
             "Reference.Broker.Transactions.TransactionApis", nameof(Mistakes.SendAsync)),
     ];

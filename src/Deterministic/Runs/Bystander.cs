@@ -67,6 +67,21 @@ internal sealed class Bystander(ClusterRun run, ClusterAccess access)
         }
     }
 
+    /// <summary>Waits until a broker refuses records with acks=1 for the partitions that it has lost. It must notice
+    /// that while its fault lasts.</summary>
+    [Rule("REPL-ROLE-5")]
+    public async Task AwaitRefusalsAsync(Server broker)
+    {
+        for (var endMs = access.Clock.NowMs + LastingFaults.LastsMs; access.Clock.NowMs < endMs;)
+        {
+            if (NotLedBy(broker) is not [_, ..] lost) return;
+            var results = await TryProduceAsync(broker, lost, acks: 1, []);
+            if (results.All(result => result.Error != ErrorCode.None)) return;
+            await Process.Running.Sleep(TimeoutMs * 1000L);
+        }
+        run.Checker.NotHealed($"{broker.Name} keeps acknowledging records for a partition that another broker leads");
+    }
+
     /// <summary>Sends records to a broker whose disk has just stalled, and waits without a timeout. Soon after the
     /// stall, the broker must have answered or closed the connection.</summary>
     public async Task ExpectAnswerAsync(TrappedCall call, Task ended)

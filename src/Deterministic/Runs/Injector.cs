@@ -85,6 +85,8 @@ internal sealed class Injector(ClusterRun run)
         await (phase.Find(fault => fault.Kind == FaultKind.ThinLinks) is { } thin
             ? run.Survival!.AwaitLargeWriteAsync(run.ServerOn(thin.Machine))
             : run.Survival!.AwaitWritersAsync("servers were half-dead", run.Scheduler.Random.Any(5000, 8000, 17_000)));
+        foreach (var fault in phase.Where(fault => fault.Kind == FaultKind.WrongMtu && Plan.IsBroker(fault.Machine)))
+            await run.Bystander.AwaitRefusalsAsync(run.ServerOn(fault.Machine));
         survived.SetResult();
         await ended;
         await run.AwaitRecovery();
@@ -155,9 +157,7 @@ internal sealed class Injector(ClusterRun run)
                 if (on) run.Network.Deaden(fault.Machine, peer);
             }),
             FaultKind.PartialNetwork => Cut(hit, new(fault.Links)),
-            FaultKind.WrongMtu => AmongPeers(hit, $"its peers' links lose packets above {MtuBytes:N0} bytes",
-                (peer, on) => run.Network.LinkOf(fault.Machine, peer).MaxPacketBytes =
-                    run.Network.LinkOf(peer, fault.Machine).MaxPacketBytes = on ? MtuBytes : Link.Unlimited),
+            FaultKind.WrongMtu => LoseLargePackets(hit),
             FaultKind.ThinLinks => Thin(hit),
             FaultKind.SlowMove => run.Bystander.MoveAsync(server, fault.LastsMs),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
@@ -247,6 +247,26 @@ internal sealed class Injector(ClusterRun run)
         foreach (var peer in run.Servers.Where(peer => peer != hit.Server && peer.IsBroker == hit.Server.IsBroker))
             set(peer.Machine, on);
     });
+
+    /// <summary>Hits the links to the server's peers. For a broker, it may hit those to the ensemble too, or instead.
+    /// </summary>
+    private Task LoseLargePackets(Hit hit)
+    {
+        var (toPeers, toEnsemble, others) = (hit.Server.IsBroker ? run.Scheduler.Random.Next(3) : 0) switch
+        {
+            0 => (true, false, "its peers"),
+            1 => (false, true, "the ensemble"),
+            _ => (true, true, "all servers"),
+        };
+        return Switch(hit, $"its links to {others} lose packets above {MtuBytes:N0} bytes", on =>
+        {
+            foreach (var other in run.Servers.Where(other => other != hit.Server))
+                if ((toPeers && other.IsBroker == hit.Server.IsBroker) || (toEnsemble && other.IsInEnsemble))
+                    run.Network.LinkOf(hit.Fault.Machine, other.Machine).MaxPacketBytes =
+                        run.Network.LinkOf(other.Machine, hit.Fault.Machine).MaxPacketBytes =
+                            on ? MtuBytes : Link.Unlimited;
+        });
+    }
 
     /// <summary>Spares a broker's clients, because a producer's timeout must cover its whole batch.</summary>
     private Task Thin(Hit hit) => Switch(hit, $"its links carry {ThinBytesPerSecond:N0} bytes a second", on =>

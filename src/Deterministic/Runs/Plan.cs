@@ -101,8 +101,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
                     .Concat(traps.AmongBursts(mix.Shape, run.Length)),
                 Focus.HalfDead when mix.HasFiveVoters => LastingFaults.PartialNetworks(run.Length, random),
                 Focus.HalfDead => LastingFaults.Draw(run.Length, random)
-                    // A combined node with a wrong MTU can stop all partitions: see theorems-availability.md.
-                    .Where(f => mix.Nodes != Nodes.Combined || (IsBroker(f.Machine) && f.Kind != FaultKind.WrongMtu)),
+                    .Where(f => mix.Nodes != Nodes.Combined || IsBroker(f.Machine)),
                 Focus.Calls => traps.Alone(mix.Shape, run.Length),
                 _ => new Bursts(mix, random).Draw(run.Length).Concat(traps.AmongBursts(mix.Shape, run.Length)),
             };

@@ -43,7 +43,9 @@ public partial class Controller
         {
             Complaints = complaints,
             Heard = s.Reach.Heard.Add(m.Broker),
-            Missed = IsFailing(s, m.Broker) ? s.Reach.Missed : s.Reach.Missed.Remove(m.Broker),
+            Missed = IsFailing(s, m.Broker) || IsStalling(m.Broker, m.Unreached)
+                ? s.Reach.Missed
+                : s.Reach.Missed.Remove(m.Broker),
             Refusing = BrokerSet.Empty,
             YieldedEpoch = 0,
             YieldedFor = s.Reach.YieldedFor.Remove(m.Broker),
@@ -313,7 +315,7 @@ public partial class Controller
         PassedOver(s, id, view) is { IsEmpty: false } passed ? s with { Doubted = s.Doubted.Union(passed) } : s;
 
     private static bool Complains(ControllerState s, BrokerId follower, BrokerId leader) =>
-        s.Reach.Complaints.TryGetValue(follower, out var named) && named.Contains(leader);
+        follower != leader && s.Reach.Complaints.TryGetValue(follower, out var named) && named.Contains(leader);
 
     private Reach NextRound(ControllerState s) => new()
     {
@@ -330,8 +332,13 @@ public partial class Controller
     /// <summary>Returns the brokers that have answered a probe in this round, and whose requests aren't failing. One
     /// that answers only probes never learns that it leads.</summary>
     [Rule("CTRL-REACH-4")]
-    private static BrokerSet Responsive(ControllerState s) =>
-        BrokerSet.Of(s.Reach.Heard.Where(broker => !IsFailing(s, broker)));
+    private static BrokerSet Responsive(ControllerState s) => BrokerSet.Of(s.Reach.Heard.Where(broker =>
+        !IsFailing(s, broker) && !IsStalling(broker, s.Reach.Complaints.GetValueOrDefault(broker, []))));
+
+    /// <summary>A broker names itself if its requests to the ensemble stall. As a leader, it then can't shrink an ISR.
+    /// </summary>
+    [Rule("CTRL-REACH-10")]
+    private static bool IsStalling(BrokerId broker, BrokerSet named) => named.Contains(broker);
 
     private static bool IsFailing(ControllerState s, BrokerId broker) =>
         s.Outboxes.GetValueOrDefault(broker) is { IsFailing: true };

@@ -76,7 +76,8 @@ internal sealed partial record ProbingStarted : Input
 /// <summary>A broker has answered a probe.</summary>
 /// <param name="Broker">The broker that answers.</param>
 /// <param name="BrokerEpoch">As in <see cref="ConnectionRefused"/>.</param>
-/// <param name="Unreached">The leaders that the answering broker can't fetch from.</param>
+/// <param name="Unreached">The leaders that the answering broker can't fetch from, and that broker itself if its
+/// connections to the ensemble keep stalling.</param>
 internal sealed partial record ProbeAnswered(BrokerId Broker, BrokerEpoch BrokerEpoch, BrokerSet Unreached) : Input
 {
     public override string ToString() => $"{Broker} answers a probe";

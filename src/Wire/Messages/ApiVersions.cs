@@ -26,7 +26,8 @@ public sealed class ApiVersionsResponse : Message, IMessage<ApiVersionsResponse>
     public FinalizedFeature[] FinalizedFeatures = [];
 
     /// <summary>
-    /// Our own extension, in the response to a controller's probe: the leaders that this broker can't fetch from.
+    /// Our own extension, in the response to a controller's probe: the leaders that this broker can't fetch from. A
+    /// broker names itself while its connections to the ensemble keep stalling.
     /// </summary>
     public int[] UnreachedLeaders = [];
 

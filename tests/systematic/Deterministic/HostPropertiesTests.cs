@@ -79,6 +79,24 @@ public class HostPropertiesTests
     public void An_EndTxn_that_overtakes_its_connections_Produce_requests_is_found() =>
         Assert.Matches("^LIMIT-INV-10.*EndTxn", FirstFinding(Visited(Visiting.CarelessProducer, "overtaken-request")));
 
+    [Theory, Trait("Rule", "CTRL-REACH-10"), Trait("Tier", "Full"), InlineData(4), InlineData(5), InlineData(6)]
+    public void Writes_resume_beside_a_combined_node_with_a_wrong_MTU(int machine) =>
+        Assert.Empty(Correct.Run(WrongMtu(machine, bug: null)).Findings);
+
+    [Theory, Trait("Rule", "CTRL-REACH-10"), Trait("Tier", "Nightly")]
+    [InlineData("stalled-controller", "CTRL-TIME-1"), InlineData("stalled-leader", "CTRL-TIME-1")]
+    [InlineData("stalled-reads", "keeps acknowledging")]
+    public void A_broker_that_ignores_its_stalled_link_to_the_ensemble_is_found(string bug, string finding) =>
+        Assert.Contains(finding, FirstFindingAmong(Enumerable.Range(1, 100).Select(seed =>
+            WrongMtu(4 + seed % 3, bug) with { Seed = seed })));
+
+    private static Plan WrongMtu(int machine, string? bug) =>
+        new(1, 1, BrokersFlush: false, [new(0, 0, FaultKind.WrongMtu, machine)])
+        {
+            Bug = bug,
+            Mix = new(Focus.HalfDead, 0, ZnodeMs: 1000, SnapCount: 300, 0) { Nodes = Nodes.Combined, Leisure = 3 },
+        };
+
     [Fact, Trait("Rule", "LIMIT-INV-9"), Trait("Rule", "TXN-ADD-2"), Trait("Tier", "Nightly")]
     public void Retries_of_AddPartitionsToTxn_that_feed_an_overload_are_found()
     {

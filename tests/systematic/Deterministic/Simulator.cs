@@ -240,6 +240,9 @@ public class SimulatorTests
         Assert.Contains("a thread that the scheduler doesn't control", scheduler.Failure);
     }
 
-    internal static string FirstFinding(Plan plan) => Enumerable.Range(1, 50)
-        .Select(seed => Planted.Value.Run(plan with { Seed = seed })).First(run => run.HasFailed).Findings[0];
+    internal static string FirstFinding(Plan plan) =>
+        FirstFindingAmong(Enumerable.Range(1, 50).Select(seed => plan with { Seed = seed }));
+
+    internal static string FirstFindingAmong(IEnumerable<Plan> plans) =>
+        plans.Select(Planted.Value.Run).First(run => run.HasFailed).Findings[0];
 }

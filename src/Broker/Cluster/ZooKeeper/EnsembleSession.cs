@@ -84,6 +84,9 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
 
     internal bool IsAway => Volatile.Read(ref _isAway);
 
+    /// <inheritdoc cref="ZooKeeperClient.IsStalling"/>
+    internal bool IsStalling => Volatile.Read(ref _client) is { IsStalling: true };
+
     /// <summary>Ends the session, and opens no other until <see cref="Return"/> is called.</summary>
     internal void Leave()
     {
@@ -104,9 +107,12 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         }
     }
 
+    /// <summary>Returns a client for a new session with the same servers and login. It hasn't been started.</summary>
+    internal ZooKeeperClient NewClient() => new(settings, network, clock, log);
+
     private void Open(int afterMs = 0)
     {
-        var client = new ZooKeeperClient(settings, network, clock, log);
+        var client = NewClient();
         client.StateChanged += state => OnState(client, state);
         lock (_gate) (_client, _unchecked) = (client, _check is null ? null : client);
         _background.Run(RunAsync(client, afterMs));

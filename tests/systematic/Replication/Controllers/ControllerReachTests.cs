@@ -366,6 +366,19 @@ public class ControllerReachTests
         Assert.Equal(One, _cluster.Active.Id);
     }
 
+    [Theory, Trait("Rule", "CTRL-REACH-10"), InlineData(false, 2), InlineData(true, 3)]
+    public void A_leader_whose_ensemble_requests_stall_is_replaced_unless_the_others_stall_too(bool all, int leader)
+    {
+        for (var round = 0; round < 20; round++)
+        {
+            Give(One, new ProbeAnswered(Two, EpochOf(Two), all ? [Two] : []));
+            Give(One, new ProbeAnswered(Three, EpochOf(Three), [Three]));
+            Give(One, new AlarmFired(new ProbeRoundEnds()));
+        }
+
+        Assert.Equal((leader, One), (State.Leader.Value, _cluster.Active.Id));
+    }
+
     /// <summary>Creates a topic, whose first request to these brokers fails. After the retries, which fail too, it
     /// isn't repeated yet.</summary>
     private void FailRequestsTo(int[] brokers, int retries = 1)

@@ -1,0 +1,42 @@
+using Reference.Clients.ZooKeeper;
+using Reference.Replication.Controllers;
+
+namespace Reference.Broker.Cluster;
+
+/// <summary>Deletes this broker's <c>/controller</c> while its requests to the ensemble stall. Reconnecting keeps the
+/// session and that znode alive, although the controller can't load the metadata.</summary>
+/// <remarks>Closing the session would also unregister the broker. If all brokers had this fault, no controller could
+/// elect leaders again.</remarks>
+[Rule("CTRL-REACH-10")]
+internal sealed class StalledController(EnsembleSession session, BrokerCluster cluster) : ISessionListener
+{
+    private Task _resigning = Task.CompletedTask;
+
+    public void OnConnected(ZooKeeperClient client)
+    {
+    }
+
+    public void OnDisconnected()
+    {
+        if (!session.IsStalling || !_resigning.IsCompleted) return;
+        cluster.Troubles.Log("this broker connects to the ensemble, but its requests time out, so other brokers take "
+            + "over where they can. Check the MTU of its links, and the ensemble's disks");
+        var owner = session.Client.SessionId;
+        cluster.Background.Run(_resigning = cluster.SecondSession.TryAsync(client => ResignAsync(client, owner)));
+    }
+
+    public void OnExpired()
+    {
+    }
+
+    private static async Task<bool> ResignAsync(ZooKeeperClient client, long owner)
+    {
+        var (epochPath, path) = (MetadataKey.ControllerEpoch.Path, MetadataKey.Controller.Path);
+        if (await client.ExistsAsync(epochPath).ConfigureAwait(false) is not { } epoch) return false;
+        if ((await client.ExistsAsync(path).ConfigureAwait(false))?.EphemeralOwner != owner) return false;
+        // As in CTRL-SEAT-2, the check keeps a late deletion from removing the next controller.
+        await client.MultiAsync(new CheckOperation(epochPath, epoch.Version), new DeleteOperation(path))
+            .ConfigureAwait(false);
+        return true;
+    }
+}
