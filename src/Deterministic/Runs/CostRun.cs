@@ -14,7 +14,7 @@ namespace Reference.Deterministic.Runs;
 /// <summary>What all servers together have spent on a request.</summary>
 /// <param name="Sends">Their writes to connections, which grow with the round trips.</param>
 /// <param name="Steps">See <see cref="StepCounter"/>.</param>
-/// <param name="Bytes">The memory that they have allocated.</param>
+/// <param name="Bytes">The memory that they have allocated, apart from what holds their simulated files.</param>
 /// <param name="LongestTurn">The most steps that a thread has taken without yielding.</param>
 internal readonly record struct Cost(long Sends, long Flushes, long Steps, long Bytes, long LongestTurn);
 
@@ -78,13 +78,15 @@ internal sealed class CostRun
     {
         await AwaitQuietAsync();
         (_sends, _steps, _bytes, _longestTurn) = (0, 0, 0, 0);
-        var flushes = Flushes;
+        var (flushes, fileBytes) = (Flushes, FileBytes);
         await send();
         await AwaitQuietAsync();
-        _costs.Add(request, new(_sends, Flushes - flushes, _steps, _bytes, _longestTurn));
+        _costs.Add(request, new(_sends, Flushes - flushes, _steps, _bytes - (FileBytes - fileBytes), _longestTurn));
     }
 
     private long Flushes => _machines.Sum(machine => machine.Disk.FlushCount);
+
+    private long FileBytes => _machines.Sum(machine => machine.Disk.AllocatedBytes);
 
     private async Task AwaitQuietAsync()
     {

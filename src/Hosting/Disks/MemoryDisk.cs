@@ -57,6 +57,9 @@ internal class MemoryDisk(IClock clock) : IDisk
     /// <summary>How many flushes of files and folders have begun.</summary>
     public long FlushCount { get; private set; }
 
+    /// <summary>The memory that has been allocated for growing files, which a real disk wouldn't need.</summary>
+    public long AllocatedBytes { get; private set; }
+
     private Names Current => _versions[^1];
 
     public void LosePower(Random random)
@@ -215,7 +218,9 @@ internal class MemoryDisk(IClock clock) : IDisk
     {
         if (!MayChange() || Drops(bytes)) return;
         var fits = at + bytes.Length > file.Length ? RoomFor(bytes.Length) : bytes.Length;
+        var capacity = file.Capacity;
         file.Write(at, bytes[..fits]);
+        if (file.Capacity > capacity) AllocatedBytes += file.Capacity;
         file.ModifiedMs = clock.WallMs;
         if (WritesThrough) file.Flush(file.Changes);
         if (fits < bytes.Length) throw DiskException.Of(path, new IOException("no space", NoSpace));

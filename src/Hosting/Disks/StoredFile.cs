@@ -14,6 +14,9 @@ internal sealed class StoredFile
 
     public int Length { get; private set; }
 
+    /// <summary>The memory that holds the file, in bytes. It doubles when the file outgrows it.</summary>
+    public int Capacity => _bytes.Length;
+
     public long ModifiedMs { get; set; }
 
     /// <summary>How often the file has been written or resized since its creation.</summary>
