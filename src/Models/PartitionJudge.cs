@@ -56,6 +56,9 @@ internal static class PartitionJudge
     private static M._IAction? Received(ReplicaState s, ReplicaInput input, ReplicaState next) =>
         input switch
         {
+            LeaderAndIsrReceived i when s is { Phase: ReplicaPhase.Offline, Partition: { } newer }
+                && newer == next.Partition && newer.LeaderEpoch == i.State.LeaderEpoch
+                && newer.Version > i.State.Version => create_Obey(ViewOf(newer, i.Replicas)),
             LeaderAndIsrReceived i => create_Obey(ViewOf(i.State, i.Replicas)),
             StopReplicaReceived => create_Stop(),
             FetchReceived i => create_Note(i.Replica.Value, i.LeaderEpoch.Value, Span(i.LogStart, i.Offset),

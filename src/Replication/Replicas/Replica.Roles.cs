@@ -17,7 +17,8 @@ public partial class Replica
             return Refuse(s, ReplicaError.StaleControllerEpoch, "the order is from an earlier leader epoch");
         if (s.Phase != ReplicaPhase.Offline && i.State.LeaderEpoch == s.EnteredEpoch) return Refresh(s, i);
         // A stopped replica may know a later state of this epoch than a command that has waited.
-        if (s.Partition is { } known && known.LeaderEpoch == i.State.LeaderEpoch && known.Version > i.State.Version)
+        if (s.Partition is { } known && known.Version > i.State.Version
+            && (known.LeaderEpoch, known.Leader) == (i.State.LeaderEpoch, i.State.Leader))
             i = i with { State = known };
         if (i.State.Leader == me && !MayLead(s, i.State))
             return Refuse(s, ReplicaError.StorageError, "this replica may have lost records that it acknowledged");

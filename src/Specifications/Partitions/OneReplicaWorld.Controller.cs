@@ -46,7 +46,7 @@ internal sealed partial class OneReplicaWorld
         if (_hasRole && Latest.LeaderEpoch == _epoch && Dice.OneIn(3)) return Store(Latest.Leader, _epoch);
         if (_hasRole && Dice.OneIn(8)) return Command(_known! with { Leader = Dice.AnyIn(Others), Version = 1000 });
         var state = Dice.AnyIn(_stored.Where(state => state != NoState).TakeLast(3).ToList());
-        return Command(!_hasRole && state.LeaderEpoch == _known?.LeaderEpoch ? _known : state);
+        return Command(state);
     }
 
     private LeaderAndIsrReceived Store(BrokerId leader, LeaderEpoch epoch)
@@ -126,8 +126,10 @@ internal sealed partial class OneReplicaWorld
         {
             if (!Leads) _batches = Disk.Idempotent;
             EndRole();
-            (_hasRole, _known, _epoch, _endAtElection) = (true, command.State, command.State.LeaderEpoch, Disk.End);
-            _mayLackRecords &= !Leads && Candidates(_known).Contains(Me);
+            if (command.State.LeaderEpoch != _known?.LeaderEpoch) _known = command.State;
+            Learn(command.State);
+            (_hasRole, _epoch, _endAtElection) = (true, command.State.LeaderEpoch, Disk.End);
+            _mayLackRecords &= !Leads && Candidates(_known!).Contains(Me);
             Require("REPL-DISK-1", "a follower drops a log with a hole", !Follows || !_isIncomplete || Disk.End == 0);
             _isIncomplete &= !Leads && !Follows;
         }

@@ -72,6 +72,15 @@ public class PartitionJudgeTests
         Assert.Null(PartitionJudge.Refuses(Given.Rules, state, input, state.Take(input)));
     }
 
+    [Fact, Trait("Rule", "REPL-ROLE-1")]
+    public void The_model_allows_a_stopped_leader_to_resume_with_a_newer_state_than_the_command_has()
+    {
+        var state = Leader().After(new LeaderAndIsrReceived(State(1, 3, [new(1), new(2)], version: 8), All, 2000),
+            new StopReplicaReceived(new(3), Delete: false));
+        var input = new LeaderAndIsrReceived(State(1, 3, All, version: 7), All, 3000);
+        Assert.Null(PartitionJudge.Refuses(Given.Rules, state, input, state.Take(input)));
+    }
+
     [Fact]
     public void The_model_allows_a_late_ISR_write_confirmation_after_a_newer_partition_state() => Assert.Null(
         Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-replica")
