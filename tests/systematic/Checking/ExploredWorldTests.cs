@@ -48,7 +48,7 @@ public class ExploredWorldTests
     [Theory, MemberData(nameof(LongFixpoints)), Trait("Tier", "Nightly")]
     [InlineData("failover-crash"), InlineData("failover-silent"), InlineData("failover-stall")]
     [InlineData("failover-slow-disks"), InlineData("ensemble-id-fault"), InlineData("ensemble-id-upgrade")]
-    [InlineData("cluster-seat"), InlineData("cluster-kill")]
+    [InlineData("cluster-seat"), InlineData("cluster-kill"), InlineData("lost-disk")]
     public void A_long_search_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);
 
