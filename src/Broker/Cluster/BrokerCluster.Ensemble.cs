@@ -12,23 +12,27 @@ namespace Reference.Broker.Cluster;
 /// controller.</summary>
 public sealed partial class BrokerCluster
 {
-    private const int ReconnectMs = 20, WhileAwayMs = 1000;
+    private const int ReconnectMs = 20, WhileAwayMs = 1000, SmallZnodeBytes = 1000;
 
     private readonly SharedSync _sync = new();
+    private readonly SecondSession _secondSession;
     private readonly HashSet<(ConfigKind, string)> _unread = [];
 
     /// <inheritdoc cref="ZooKeeperClient.IsStalling"/>
     internal bool IsEnsembleStalling => _session.IsStalling;
 
     /// <summary>
-    /// Returns whether the topic in ZooKeeper has the given id. If the broker knows no id, the result is true.
+    /// Returns whether the topic in ZooKeeper has the given id. If the broker knows no id, the result is true. It is
+    /// false if the answer is in a znode with more than <paramref name="maxBytes"/>.
     /// </summary>
-    private static async Task<bool> HasId(ZooKeeperClient client, string topic, TopicUuid id)
+    private static async Task<bool> HasId(ZooKeeperClient client, string topic, TopicUuid id,
+        int maxBytes = int.MaxValue)
     {
         if (id == TopicUuid.None) return true;
         var key = MetadataKey.Topic(topic);
         if (await client.ExistsAsync(key.Path).ConfigureAwait(false) is not { } stat) return false;
         if (TopicUuid.Derive(topic, stat.Czxid, stat.CtimeMs) == id) return true;
+        if (stat.DataLength > maxBytes) return false;
         // The id may have been assigned by Apache Kafka, or the znode copied from another ensemble. If the znode has no
         // id, a controller of an older release may have dropped it.
         var (data, _) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
@@ -57,10 +61,18 @@ public sealed partial class BrokerCluster
     [Rule("CTRL-ID-2")]
     public Task<PartitionState?> ReadState(PartitionId partition, TopicUuid id) => Insist("read an ISR", async client =>
     {
-        if (_session.IsStalling && await ReadSuccessor(partition, id).ConfigureAwait(false) is { } replaced)
-            return replaced;
+        // On a stalling link, thousands of ISR writes take minutes to fail.
+        var written = EarlierIsrWrites;
+        do
+        {
+            _closing.ThrowIfCancellationRequested();
+            if (_session.IsStalling && await ReadSuccessor(partition, id).ConfigureAwait(false) is { } replaced)
+                return replaced;
+        }
+        while (!written.IsCompleted
+            && await Task.WhenAny([written, _clock.Delay(RetryMs, _closing)]).ConfigureAwait(false) != written);
         // ZooKeeper completes earlier writes of this session before it responds to the sync.
-        await EarlierIsrWrites.ConfigureAwait(false);
+        await written.ConfigureAwait(false);
         await _sync.CatchUpAsync(client).ConfigureAwait(false);
         return await ReadState(client, partition, id).ConfigureAwait(false);
     });
@@ -69,11 +81,13 @@ public sealed partial class BrokerCluster
     /// final, because this broker's unanswered ISR writes can no longer succeed.</summary>
     [Rule("CTRL-REACH-10")]
     private Task<PartitionState?> ReadSuccessor(PartitionId partition, TopicUuid id) =>
-        SecondSession.TryAsync(async client =>
+        _secondSession.TryAsync(async client =>
         {
+            if (!_session.IsStalling) return null;      // the link has recovered while this read has waited
             await client.SyncAsync().ConfigureAwait(false);
-            var state = await ReadState(client, partition, id).ConfigureAwait(false);
-            return state?.Leader == Self ? null : state;
+            var state = await ReadState(client, partition, TopicUuid.None).ConfigureAwait(false);
+            if (state is null || state.Leader == Self) return null;
+            return await HasId(client, partition.Topic, id, SmallZnodeBytes).ConfigureAwait(false) ? state : null;
         });
 
     private static async Task<PartitionState?> ReadState(ZooKeeperClient client, PartitionId partition, TopicUuid id)

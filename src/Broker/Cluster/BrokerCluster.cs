@@ -36,7 +36,7 @@ public sealed partial class BrokerCluster : ICluster
     {
         (_settings, _session, _clock, _log, _closing) = (settings, session, clock, log, closing);
         Troubles = new(clock, log);
-        SecondSession = new(session.NewClient, settings.ZooKeeperSessionTimeoutMs / 2, clock, closing);
+        _secondSession = NewSecondSession();
         Entities = new(this);
         Entities.Changed += changed =>
         {
@@ -100,7 +100,8 @@ public sealed partial class BrokerCluster : ICluster
 
     internal EnsembleTroubles Troubles { get; }
 
-    internal SecondSession SecondSession { get; }
+    internal SecondSession NewSecondSession() =>
+        new(_session.NewClient, _settings.ZooKeeperSessionTimeoutMs / 2, _clock, _closing);
 
     /// <summary>The roles' epoch goes first, so that it is there for the first command that the new epoch admits.
     /// </summary>

@@ -76,7 +76,7 @@ internal sealed class Bystander(ClusterRun run, ClusterAccess access)
         {
             if (NotLedBy(broker) is not [_, ..] lost) return;
             var results = await TryProduceAsync(broker, lost, acks: 1, []);
-            if (results.All(result => result.Error != ErrorCode.None)) return;
+            if (results is not [] && results.All(result => result.Error != ErrorCode.None)) return;
             await Process.Running.Sleep(TimeoutMs * 1000L);
         }
         run.Checker.NotHealed($"{broker.Name} keeps acknowledging records for a partition that another broker leads");

@@ -10,6 +10,7 @@ namespace Reference.Broker.Cluster;
 [Rule("CTRL-REACH-10")]
 internal sealed class StalledController(EnsembleSession session, BrokerCluster cluster) : ISessionListener
 {
+    private readonly SecondSession _second = cluster.NewSecondSession();
     private Task _resigning = Task.CompletedTask;
 
     public void OnConnected(ZooKeeperClient client)
@@ -22,7 +23,7 @@ internal sealed class StalledController(EnsembleSession session, BrokerCluster c
         cluster.Troubles.Log("this broker connects to the ensemble, but its requests time out, so other brokers take "
             + "over where they can. Check the MTU of its links, and the ensemble's disks");
         var owner = session.Client.SessionId;
-        cluster.Background.Run(_resigning = cluster.SecondSession.TryAsync(client => ResignAsync(client, owner)));
+        cluster.Background.Run(_resigning = _second.TryAsync(client => ResignAsync(client, owner)));
     }
 
     public void OnExpired()
