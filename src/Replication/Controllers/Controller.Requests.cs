@@ -184,7 +184,8 @@ public partial class Controller
         BrokersChanged = false,
         Metadata = outbox.Metadata.Clear(),
         InFlight =
-            new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
+            new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values])
+            { IsFull = outbox.NeedsFirstMetadata },
     };
 
     /// <summary>The controller queues requests for each broker. This method returns whether metadata goes ahead of the

@@ -82,6 +82,9 @@ public sealed partial record UpdateMetadata(BrokerId Controller, int ControllerE
     ImmutableArray<PartitionOrder> Partitions, ImmutableArray<RegisteredBroker> Brokers)
     : ControllerRequest(Controller, ControllerEpoch, BrokerEpoch)
 {
+    /// <summary>Whether the request lists all partitions, and not only the changed ones.</summary>
+    internal bool IsFull { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"UPDATEMETADATA controller {Controller} epoch {ControllerEpoch} broker epoch {BrokerEpoch}: "

@@ -21,10 +21,6 @@ public sealed partial class ControllerWorld
     /// <summary>The topics whose deletion is under way, and all whose deletion was ever requested.</summary>
     private ImmutableHashSet<string> _doomed = [], _everDoomed = [];
 
-    /// <summary>The partitions that the controller has seen disappear in its present term. It can't withdraw others,
-    /// which were removed by hand before it loaded, even if it sees a namesake of their topic go.</summary>
-    private ImmutableHashSet<PartitionId> _vanished = [];
-
     private Roster? _roster;
 
     private sealed record Partition(PartitionId Id, ImmutableArray<BrokerId> Replicas, PartitionState? State);
@@ -93,8 +89,6 @@ public sealed partial class ControllerWorld
     {
         var isOfTopic = key.Kind is MetadataKind.Topic or MetadataKind.TopicSettings or MetadataKind.Partition;
         if (isOfTopic && node != Unread && !_heard.ContainsKey(MetadataKey.Topic(key.Name))) return;
-        if (node is null && key.Kind == MetadataKind.Topic && _isActive && HeardAssignment(key.Name) is not null)
-            _vanished = _vanished.Union(PartitionsOf(key.Name, Heard).Select(p => p.Id));
         _heard = node is null ? _heard.Remove(key) : _heard.SetItem(key, node);
         if (node is not null || key.Kind != MetadataKind.Topic) return;
         _heard = _heard.RemoveRange(_heard.Keys.Where(k => k.Name == key.Name && k.Kind != MetadataKind.Deletion));
@@ -150,6 +144,6 @@ public sealed partial class ControllerWorld
     private void EndTerm()
     {
         (_isActive, _wasDenied, _duties) = (false, false, []);
-        (_unreachable, _stopping, _retrying, _deleted, _vanished) = ([], [], [], [], []);
+        (_unreachable, _stopping, _retrying, _deleted) = ([], [], [], []);
     }
 }

@@ -83,7 +83,7 @@ public sealed partial class ControllerWorld
             var broker = _brokers[id.Value];
             var gone = broker.Cache.Keys.Where(p => _doomed.Contains(p.Topic)
                 || (_removedByHand.Contains(p.Topic) && HeardPartition(p)?.State is null
-                    && (HeardTopics.Contains(p.Topic) || !_vanished.Contains(p))));
+                    && HeardTopics.Contains(p.Topic)));
             Expect(ControllerProgress.BrokersLearnTheStoredState,
                 (new(id, broker.Brokers, broker.Cache.RemoveRange(gone), broker.Commands), _ensemble.Store));
             // A topic that is marked for deletion keeps moving until the brokers hear of the deletion (CTRL-MOVE-8).

@@ -54,7 +54,8 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
         var own = Dice.OneIn(8) ? BrokerEpoch.Unknown : new(_registrations);
         var (from, epoch) = (new BrokerId(1), (int)Dice.Near(_latestEpoch));
         var to = Dice.OneIn(3) ? new(Dice.Near(own.Value)) : own;
-        var request = Dice.AnyOf<ControllerRequest>(new UpdateMetadata(from, epoch, to, [], []),
+        var request = Dice.AnyOf<ControllerRequest>(
+            new UpdateMetadata(from, epoch, to, [], []) { IsFull = Dice.OneIn(4) },
             new LeaderAndIsr(from, epoch, to, [], []), new StopReplica(from, epoch, to, []));
         var correlation = (int)Dice.Near(_obeyed.IsEmpty ? 0 : _obeyed[^1].Correlation);
         Note(() => $"the broker has broker epoch {own}, and the latest controller has controller epoch {_latestEpoch}");
@@ -85,8 +86,8 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
     {
         var isFirst = update is UpdateMetadata && !_obeyed.Any(o => o.Request is UpdateMetadata earlier
             && (earlier.ControllerEpoch, earlier.BrokerEpoch) == (update.ControllerEpoch, update.BrokerEpoch));
-        Require("CTRL-SEND-3", "only the first metadata from a controller to a registration replaces the whole cache",
-            replacesAll == isFirst);
+        Require("CTRL-SEND-3", "only full metadata, or a controller's first to a registration, replaces the cache",
+            replacesAll == (isFirst || update is UpdateMetadata { IsFull: true }));
         Reach(Replaces, isFirst);
     }
 

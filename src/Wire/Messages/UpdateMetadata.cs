@@ -14,7 +14,8 @@ public sealed class UpdateMetadataRequest : Message, IMessage<UpdateMetadataRequ
     public UpdateMetadataBroker[] LiveBrokers = [];
     public bool IsKRaftController;
 
-    /// <summary>Only KRaft sets this field: 1 for changes, 2 for all partitions.</summary>
+    /// <summary>2 if the request lists all partitions. KRaft also sends 1 for changes, and Kafka's ZooKeeper-based
+    /// controller always sends 0.</summary>
     public sbyte Type;
 
     public static Layout<UpdateMetadataRequest> Layout { get; } = new()

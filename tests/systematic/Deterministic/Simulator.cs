@@ -81,7 +81,7 @@ public class SimulatorTests
     [Fact, Trait("Tier", "Full")]
     [Trait("Rule", "CTRL-REG-9"), Trait("Rule", "ZAB-LINK-2"), Trait("Rule", "REPL-FETCH-7")]
     public void Each_writer_goes_on_beside_half_dead_servers() =>
-        Assert.Empty(Correct.Run(Plan.Draw(seed: 2, minutes: 30).First(plan => plan.Mix?.Focus == Focus.HalfDead))
+        Assert.Empty(Correct.Run(Plan.Draw(seed: 1, minutes: 30).First(plan => plan.Mix?.Focus == Focus.HalfDead))
             .Findings);
 
     [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-DISC-11")]

@@ -11,6 +11,8 @@ namespace Reference.Broker.Cluster;
 /// protocol.</summary>
 public static class ControllerMessages
 {
+    private const sbyte FullUpdate = 2;
+
     public static LeaderAndIsrRequest Of(LeaderAndIsr order) => new()
     {
         ControllerId = order.Controller.Value,
@@ -47,6 +49,7 @@ public static class ControllerMessages
         ControllerId = update.Controller.Value,
         ControllerEpoch = update.ControllerEpoch,
         BrokerEpoch = update.BrokerEpoch.Value,
+        Type = update.IsFull ? FullUpdate : default,
         Topics = [.. update.Partitions.GroupBy(p => p.Partition.Topic).Select(topic => new UpdateMetadataTopic
         {
             Name = topic.Key,
@@ -127,6 +130,7 @@ public static class ControllerMessages
     /// </summary>
     internal static UpdateMetadata OutlineOf(UpdateMetadataRequest request) => HeaderOf(request) with
     {
+        IsFull = request.Type == FullUpdate,
         Partitions = [.. request.Topics.SelectMany(t =>
             t.Partitions.DistinctBy(p => p.Leader).Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
     };

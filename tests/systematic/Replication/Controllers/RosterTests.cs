@@ -36,6 +36,28 @@ public class RosterTests
         Assert.Equal(isOfKafka, cluster.Store.List(MetadataKey.Topics).Contains("u"));
     }
 
+    [Fact, Trait("Rule", "CTRL-SEND-3"), Trait("Rule", "CTRL-SEAT-4")]
+    public void A_controller_that_resumes_in_its_epoch_makes_a_broker_forget_a_topic_whose_deletion_it_missed()
+    {
+        var cluster = WithTopic(1);
+        var (controller, cutOff) = (cluster.Active, cluster.Nodes[new(4)]);
+        ReadRoster(cluster, known: [1, 2, 3, 4]);
+        cutOff.IsUp = false;
+        cluster.Refuse(cutOff.Id);
+        cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
+        cluster.Run();
+        Assert.Empty(cluster.Store.List(MetadataKey.Topics));
+        Assert.Contains(T0, cutOff.Metadata.Keys);
+
+        cluster.Disconnect(controller.Id);
+        cutOff.IsUp = true;
+        cluster.Connect(controller.Id);
+        cluster.Run();
+
+        Assert.Equal(1, cluster.Active.State.Epoch);
+        Assert.Empty(cutOff.Metadata);
+    }
+
     [Fact, Trait("Rule", "CTRL-MOVE-8")]
     public void A_deletion_lets_a_reassignment_drain_a_dead_legacy_broker()
     {
