@@ -45,8 +45,8 @@ internal sealed partial record ReadEpoch(ArrivedOrder Order) : GateEffect(Order)
 
 /// <summary>The host applies the request, and reports <see cref="CarriedOut"/>, even if that has failed.</summary>
 /// <param name="Order">The request.</param>
-/// <param name="ReplacesAll">Whether the request is the first metadata since a controller has taken over or
-/// resumed, or the first for a registration. Ours replaces all that the broker knows.</param>
+/// <param name="ReplacesAll">Whether the request starts the metadata anew, after a controller has taken over or
+/// resumed, or the broker has registered. If the controller is ours, it replaces all that the broker knows.</param>
 /// <param name="Orphans">The replicas to stop first. They keep their logs.</param>
 internal sealed partial record CarryOut(ArrivedOrder Order, bool ReplacesAll, ImmutableArray<PartitionId> Orphans)
     : GateEffect(Order)

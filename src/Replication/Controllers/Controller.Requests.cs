@@ -185,7 +185,7 @@ public partial class Controller
         Metadata = outbox.Metadata.Clear(),
         InFlight =
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values])
-            { IsFull = outbox.NeedsFirstMetadata },
+            { IsComplete = outbox.NeedsFirstMetadata },
     };
 
     /// <summary>The controller queues requests for each broker. This method returns whether metadata goes ahead of the

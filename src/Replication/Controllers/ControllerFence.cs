@@ -43,13 +43,14 @@ public class ControllerFence
         return (ErrorCode.None, obeyed);
     }
 
-    /// <summary>Returns whether an UpdateMetadata request replaces all of the broker's metadata. It does if it says
-    /// that it is full, or is the first one in its controller epoch or broker epoch.</summary>
+    /// <summary>Returns whether an UpdateMetadata request replaces all of the broker's metadata. A request that is
+    /// marked as complete does. Older controllers don't mark theirs, so the first one in each controller epoch or
+    /// broker epoch does too.</summary>
     /// <param name="seen">The broker's memory of earlier requests, from before this request.</param>
     /// <param name="request">A request that the broker obeys.</param>
     [Rule("CTRL-SEND-3")]
     public virtual bool ReplacesAll(ControllerSeen seen, UpdateMetadata request) =>
-        request.IsFull
+        request.IsComplete
         || request.ControllerEpoch != seen.MetadataEpoch || request.BrokerEpoch != seen.MetadataBrokerEpoch;
 
     /// <summary>Returns whether a request comes from an old controller. A controller is old if the broker has already

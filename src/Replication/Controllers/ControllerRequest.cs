@@ -83,7 +83,7 @@ public sealed partial record UpdateMetadata(BrokerId Controller, int ControllerE
     : ControllerRequest(Controller, ControllerEpoch, BrokerEpoch)
 {
     /// <summary>Whether the request lists all partitions, and not only the changed ones.</summary>
-    internal bool IsFull { get; init; }
+    internal bool IsComplete { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() =>

@@ -55,7 +55,7 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
         var (from, epoch) = (new BrokerId(1), (int)Dice.Near(_latestEpoch));
         var to = Dice.OneIn(3) ? new(Dice.Near(own.Value)) : own;
         var request = Dice.AnyOf<ControllerRequest>(
-            new UpdateMetadata(from, epoch, to, [], []) { IsFull = Dice.OneIn(4) },
+            new UpdateMetadata(from, epoch, to, [], []) { IsComplete = Dice.OneIn(4) },
             new LeaderAndIsr(from, epoch, to, [], []), new StopReplica(from, epoch, to, []));
         var correlation = (int)Dice.Near(_obeyed.IsEmpty ? 0 : _obeyed[^1].Correlation);
         Note(() => $"the broker has broker epoch {own}, and the latest controller has controller epoch {_latestEpoch}");
@@ -86,8 +86,8 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
     {
         var isFirst = update is UpdateMetadata && !_obeyed.Any(o => o.Request is UpdateMetadata earlier
             && (earlier.ControllerEpoch, earlier.BrokerEpoch) == (update.ControllerEpoch, update.BrokerEpoch));
-        Require("CTRL-SEND-3", "only full metadata, or a controller's first to a registration, replaces the cache",
-            replacesAll == (isFirst || update is UpdateMetadata { IsFull: true }));
+        Require("CTRL-SEND-3", "metadata replaces the cache only if it is complete or the first in its epochs",
+            replacesAll == (isFirst || update is UpdateMetadata { IsComplete: true }));
         Reach(Replaces, isFirst);
     }
 

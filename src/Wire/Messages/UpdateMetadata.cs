@@ -14,8 +14,8 @@ public sealed class UpdateMetadataRequest : Message, IMessage<UpdateMetadataRequ
     public UpdateMetadataBroker[] LiveBrokers = [];
     public bool IsKRaftController;
 
-    /// <summary>2 if the request lists all partitions. KRaft also sends 1 for changes, and Kafka's ZooKeeper-based
-    /// controller always sends 0.</summary>
+    /// <summary>2 if the request lists all partitions. For changes, our controller sends 0 and KRaft's sends 1. Kafka's
+    /// ZooKeeper-based controller always sends 0.</summary>
     public sbyte Type;
 
     public static Layout<UpdateMetadataRequest> Layout { get; } = new()

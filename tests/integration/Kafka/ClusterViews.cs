@@ -26,6 +26,16 @@ public sealed class ClusterViews
         Assert.Equal([2, 2], view.Topics["a"].Values.Select(p => p.Leader));
     }
 
+    [Theory, Trait("Rule", "CTRL-SEND-3"), InlineData(true, 2), InlineData(false, 0)]
+    public void The_type_of_an_UpdateMetadata_request_says_whether_it_is_complete(bool isComplete, int type)
+    {
+        var request = ControllerMessages.Of(
+            new Replication.Controllers.UpdateMetadata(new(1), 1, new(7), [], []) { IsComplete = isComplete });
+
+        Assert.Equal(type, request.Type);
+        Assert.Equal(isComplete, ControllerMessages.OutlineOf(request).IsComplete);
+    }
+
     [Fact]
     public void A_topic_disappears_when_all_its_partitions_are_deleted()
     {

@@ -11,7 +11,7 @@ namespace Reference.Broker.Cluster;
 /// protocol.</summary>
 public static class ControllerMessages
 {
-    private const sbyte FullUpdate = 2;
+    private const sbyte CompleteUpdate = 2;
 
     public static LeaderAndIsrRequest Of(LeaderAndIsr order) => new()
     {
@@ -49,7 +49,7 @@ public static class ControllerMessages
         ControllerId = update.Controller.Value,
         ControllerEpoch = update.ControllerEpoch,
         BrokerEpoch = update.BrokerEpoch.Value,
-        Type = update.IsFull ? FullUpdate : default,
+        Type = update.IsComplete ? CompleteUpdate : default,
         Topics = [.. update.Partitions.GroupBy(p => p.Partition.Topic).Select(topic => new UpdateMetadataTopic
         {
             Name = topic.Key,
@@ -130,7 +130,7 @@ public static class ControllerMessages
     /// </summary>
     internal static UpdateMetadata OutlineOf(UpdateMetadataRequest request) => HeaderOf(request) with
     {
-        IsFull = request.Type == FullUpdate,
+        IsComplete = request.Type == CompleteUpdate,
         Partitions = [.. request.Topics.SelectMany(t =>
             t.Partitions.DistinctBy(p => p.Leader).Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
     };

@@ -37,7 +37,7 @@ public class RosterTests
     }
 
     [Fact, Trait("Rule", "CTRL-SEND-3"), Trait("Rule", "CTRL-SEAT-4")]
-    public void A_controller_that_resumes_in_its_epoch_makes_a_broker_forget_a_topic_whose_deletion_it_missed()
+    public void A_resumed_controllers_UpdateMetadata_makes_a_broker_forget_a_topic_whose_deletion_it_missed()
     {
         var cluster = WithTopic(1);
         var (controller, cutOff) = (cluster.Active, cluster.Nodes[new(4)]);
