@@ -14,8 +14,8 @@ internal sealed class SecondSession(
     private ZooKeeperClient? _client;
     private int _callers;
 
-    /// <summary>Returns the default value if a request fails. A failure ends the turns of all waiting callers too.
-    /// </summary>
+    /// <summary>Returns the default value if a request fails. After a timeout or the session's end, the callers
+    /// that are waiting fail too.</summary>
     public async Task<T?> TryAsync<T>(Func<ZooKeeperClient, Task<T?>> ask)
     {
         Interlocked.Increment(ref _callers);
