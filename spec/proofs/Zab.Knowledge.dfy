@@ -31,17 +31,19 @@ module ZabKnowledge {
   predicate Reports(g: Ghost, line: Line, last: Zxid) { line in g.spent && g.spent[line] == Report(last) }
 
   // Where the history ends that these messages have sent.
-  opaque function Cursor(messages: seq<Message>): Zxid {
+  opaque function Cursor(messages: seq<Message>): Zxid
+    decreases |messages|
+  {
     if messages == [] then Zero else
     var m := messages[|messages| - 1];
-    if m.Trunc? || m.Snap? || m.Propose? then m.zxid else Cursor(messages[..|messages| - 1])
+    if m.Trunc? || m.Snap? || m.Propose? then m.zxid else Cursor(Front(messages))
   }
 
   lemma {:induction false} CursorMoves(messages: seq<Message>, m: Message)
     ensures Cursor(messages + [m]) == if m.Trunc? || m.Snap? || m.Propose? then m.zxid else Cursor(messages)
   {
     reveal Cursor;
-    assert (messages + [m])[..|messages|] == messages;
+    assert Front(messages + [m]) == messages;
   }
 
   // What a message means after the earlier ones of its line. `stale` belongs to the receiver.

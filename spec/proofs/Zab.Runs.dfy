@@ -26,10 +26,11 @@ module ZabRuns {
   predicate HoldsEnd(h: Host, peer: nat, link: nat) { peer in h.ports && h.ports[peer].link == link }
 
   opaque ghost predicate AreTrue(g: Ghost, stale: set<Zxid>, line: Line, messages: seq<Message>)
+    decreases |messages|
     ensures messages == [] ==> AreTrue(g, stale, line, messages)
   {
     messages == [] ||
-    var earlier := messages[..|messages| - 1];
+    var earlier := Front(messages);
     AreTrue(g, stale, line, earlier) && IsTrue(g, stale, line, earlier, messages[|messages| - 1])
   }
 
@@ -85,8 +86,8 @@ module ZabRuns {
   {
     reveal AreTrue;
     assert sent[|heard|] == (heard + [m])[|heard|];
-    if |heard| + 1 == |sent| { assert sent[..|sent| - 1] == heard; }
-    else { NextIsTrue(g, stale, line, heard, m, sent[..|sent| - 1]); }
+    if |heard| + 1 == |sent| { assert Front(sent) == heard; }
+    else { NextIsTrue(g, stale, line, heard, m, Front(sent)); }
   }
 
   lemma {:induction false} AllLast(g: Ghost, g2: Ghost, n: nat, stale: set<Zxid>, line: Line, sent: seq<Message>)
@@ -97,8 +98,8 @@ module ZabRuns {
     hide Advances;
     reveal AreTrue;
     if sent != [] && AreTrue(g, stale, line, sent) {
-      AllLast(g, g2, n, stale, line, sent[..|sent| - 1]);
-      TruthLasts(g, g2, n, stale, line, sent[..|sent| - 1], sent[|sent| - 1]);
+      AllLast(g, g2, n, stale, line, Front(sent));
+      TruthLasts(g, g2, n, stale, line, Front(sent), sent[|sent| - 1]);
     }
   }
 
@@ -106,7 +107,7 @@ module ZabRuns {
     ensures AreTrue(g, stale, line, sent) && IsTrue(g, stale, line, sent, m) ==> AreTrue(g, stale, line, sent + [m])
   {
     reveal AreTrue;
-    assert (sent + [m])[..|sent|] == sent;
+    assert Front(sent + [m]) == sent;
   }
 
   // ---- The past

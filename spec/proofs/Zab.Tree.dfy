@@ -63,11 +63,16 @@ module ZabTree {
 
   function LastOf(path: seq<Zxid>): Zxid { if path == [] then Zero else path[|path| - 1] }
 
+  // All but the last element. It isn't a slice, since Dafny's axioms for `(a + b)[..|a|]` can make the solver loop if
+  // `a` is empty. That also holds for a slice in an opaque function, which the solver may unfold on a guess.
+  function Front<T>(s: seq<T>): seq<T> requires s != [] { seq(|s| - 1, i requires 0 <= i < |s| - 1 => s[i]) }
+
   opaque predicate IsPath(t: Tree, path: seq<Zxid>)
+    decreases |path|
     ensures path == [] ==> IsPath(t, path)
     ensures IsPath(t, path) ==> Exists(t, LastOf(path))
   {
-    path == [] || (IsNext(t, LastOf(path[..|path| - 1]), LastOf(path)) && IsPath(t, path[..|path| - 1]))
+    path == [] || (IsNext(t, LastOf(Front(path)), LastOf(path)) && IsPath(t, Front(path)))
   }
 
   // Whether a history that ends with `last` keeps all that it shares with the leader of e, if it changes to end with z.
@@ -247,7 +252,7 @@ module ZabTree {
     ensures rest < path && path == rest + [LastOf(path)] && IsPath(t, rest) && IsNext(t, LastOf(rest), LastOf(path))
   {
     reveal IsPath;
-    rest := path[..|path| - 1];
+    rest := Front(path);
   }
 
   lemma {:induction false} Lengthen(t: Tree, path: seq<Zxid>, z: Zxid)
@@ -255,7 +260,7 @@ module ZabTree {
     ensures IsPath(t, path + [z]) && LastOf(path + [z]) == z
   {
     reveal IsPath;
-    assert (path + [z])[..|path|] == path;
+    assert Front(path + [z]) == path;
   }
 
   lemma {:induction false} PathsNest(t: Tree, a: seq<Zxid>, b: seq<Zxid>)
