@@ -241,8 +241,10 @@ public class SimulatorTests
     }
 
     internal static string FirstFinding(Plan plan) =>
-        FirstFindingAmong(Enumerable.Range(1, 50).Select(seed => plan with { Seed = seed }));
+        FindingsAmong(Enumerable.Range(1, 50).Select(seed => plan with { Seed = seed })).First();
 
-    internal static string FirstFindingAmong(IEnumerable<Plan> plans) =>
-        plans.Select(Planted.Value.Run).First(run => run.HasFailed).Findings[0];
+    /// <summary>Yields the first finding of each run that fails, and runs only as many plans as the caller needs.
+    /// </summary>
+    internal static IEnumerable<string> FindingsAmong(IEnumerable<Plan> plans) =>
+        plans.Select(Planted.Value.Run).Where(run => run.HasFailed).Select(run => run.Findings[0]);
 }
