@@ -52,6 +52,17 @@ internal sealed class Consumer
     public Consumer WithCopyOf(string file) =>
         With(Path.GetFileName(file), File.ReadAllText(Installed.InRepository(file)));
 
+    /// <summary>Lets .NET find the system's librdkafka, which comes with kcat, as if <c>librdkafka-dev</c> were
+    /// installed.</summary>
+    public Consumer WithSystemLibrdkafka()
+    {
+        if (!OperatingSystem.IsLinux()) return this;
+        var output = Directory.CreateDirectory($"{_folder}/bin/Debug/net10.0").FullName;
+        var libraries = Directory.GetDirectories("/usr/lib", "*-linux-gnu").Select(path => $"{path}/librdkafka.so.1");
+        if (libraries.FirstOrDefault(File.Exists) is { } old) File.CreateSymbolicLink($"{output}/librdkafka.so", old);
+        return this;
+    }
+
     /// <summary>Puts test methods into a class, below their <c>using</c> lines.</summary>
     public Consumer WithTests(string framework, string methods)
     {

@@ -201,5 +201,6 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     private async Task AssertClusterTestsPass(string name, string space, (string, string)[] framework, string tests) =>
         Assert.Matches("Failed: +0, Passed: +3,",
             await new Consumer(feed, name, "Reference.Testing", [.. framework, ("Confluent.Kafka", "2.16.0")])
-                .WithTests(space, tests).WithCopyOf("tests/integration/Clients/NativeKafkaLibrary.cs").Test());
+                .WithTests(space, tests).WithSystemLibrdkafka()
+                .WithCopyOf("tests/integration/Clients/NativeKafkaLibrary.cs").Test());
 }
