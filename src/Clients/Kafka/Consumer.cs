@@ -68,6 +68,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     private readonly Dictionary<int, PendingFetch> _inFlight = [];
     private readonly Dictionary<(string Topic, int Partition), long> _highWatermarks = [];
     private readonly HashSet<(string Topic, int Partition)> _outOfRange = [];
+    private readonly LastSeenEpochs _epochs = new();
     private readonly SingleCallerGuard _guard = new("a consumer");
 
     /// <summary>The assigned partitions, each with the offset of the next record that the consumer will read.</summary>
@@ -80,11 +81,19 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 
     /// <summary>Starts to read a partition at a given offset. Call <see cref="AdminClient.OffsetAsync"/> to get the
     /// offset of the partition's start or end.</summary>
-    public void Assign(string topic, int partition, long offset)
+    public void Assign(string topic, int partition, long offset) => Assign(topic, partition, offset, leaderEpoch: -1);
+
+    /// <summary>Starts to read at a committed offset, from no leader before the epoch that was committed with
+    /// it.</summary>
+    internal void Assign(string topic, int partition, long offset, int leaderEpoch)
     {
         _positions[(topic, partition)] = offset;
         _outOfRange.Remove((topic, partition));
+        _epochs.Set((topic, partition), leaderEpoch);
     }
+
+    /// <summary>Returns the leader epoch of the last batch that was fetched from a partition, or −1.</summary>
+    internal int LeaderEpochOf(string topic, int partition) => _epochs.Of((topic, partition));
 
     /// <summary>Stops reading a partition.</summary>
     public void Unassign(string topic, int partition) => _positions.Remove((topic, partition));
@@ -142,9 +151,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     /// the previous request yet.</summary>
     private async Task SendFetches()
     {
-        if (_positions.Keys.Any(p => cluster.LeaderOf(p.Topic, p.Partition) < 0))
+        if (_positions.Keys.Any(p => LeaderOf(p) < 0))
             await cluster.RefreshAsync([.. _positions.Keys.Select(p => p.Topic).Distinct()]).ConfigureAwait(false);
-        foreach (var leader in _positions.Keys.GroupBy(p => cluster.LeaderOf(p.Topic, p.Partition)))
+        foreach (var leader in _positions.Keys.GroupBy(LeaderOf))
         {
             if (leader.Key < 0 || _inFlight.ContainsKey(leader.Key)) continue;
             var request = new FetchRequest
@@ -168,6 +177,10 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                 new(leader.ToDictionary(p => p, p => _positions[p]), FetchFrom(leader.Key, request));
         }
     }
+
+    private int LeaderOf((string Topic, int Partition) p) =>
+        cluster.Topic(p.Topic) is { } topic && _epochs.IsOutdated(topic, p.Partition) ? -1
+            : cluster.LeaderOf(p.Topic, p.Partition);
 
     private async Task<FetchResponse> FetchFrom(int broker, FetchRequest request)
     {
@@ -217,6 +230,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         if (partition.Error != ErrorCode.None)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index} at offset {position}");
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
+        var epoch = _epochs.Of((topic, partition.Index));
         var aborted = partition.AbortedTransactions is [_, ..] listed ? new AbortedBatches(listed) : null;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
         {
@@ -230,11 +244,12 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             if (batch.NextOffset > position)
             {
                 if (!batch.IsControl && !isAborted) Read(topic, partition.Index, position, batch, records);
-                position = batch.NextOffset;
+                (position, epoch) = (batch.NextOffset, batch.LeaderEpoch);
             }
             rest = rest[batch.Size..];
         }
         _positions[(topic, partition.Index)] = position;
+        _epochs.Set((topic, partition.Index), epoch);
         return true;
     }
 

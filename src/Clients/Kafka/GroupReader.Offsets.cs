@@ -30,7 +30,7 @@ public sealed partial class GroupReader
 
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
     /// Gives up and returns null if this consumer no longer owns any of these partitions.</summary>
-    private async Task<Dictionary<TopicPartition, long>?> FetchOffsetsAsync(
+    private async Task<Dictionary<TopicPartition, (long Offset, int LeaderEpoch)>?> FetchOffsetsAsync(
         ImmutableSortedSet<TopicPartition> partitions)
     {
         var request = new OffsetFetchRequest
@@ -56,9 +56,8 @@ public sealed partial class GroupReader
                     foreach (var one in topic.Partitions) one.Error.ThrowIfMissingRight($"topic {topic.Name}");
                 if (fetched.Error == ErrorCode.None
                     && !fetched.Topics.Any(t => t.Partitions.Any(p => p.Error == ErrorCode.UnstableOffsetCommit)))
-                    return fetched.Topics
-                        .SelectMany(t => t.Partitions.Select(p => (new TopicPartition(t.Name, p.Index), p.Offset)))
-                        .ToDictionary();
+                    return fetched.Topics.SelectMany(t => t.Partitions,
+                        (t, p) => (new TopicPartition(t.Name, p.Index), (p.Offset, p.LeaderEpoch))).ToDictionary();
                 if (fetched.Error == ErrorCode.NotCoordinator) Take(new CoordinatorLost(NowMs));
             }
             catch (IOException e) when (!e.IsFinal())
@@ -92,8 +91,12 @@ public sealed partial class GroupReader
                 Topics = [.. due.GroupBy(o => o.Key.Topic).Select(t => new OffsetCommitTopic
                 {
                     Name = t.Key,
-                    Partitions =
-                        [.. t.Select(o => new OffsetCommitPartition { Index = o.Key.Partition, Offset = o.Value })],
+                    Partitions = [.. t.Select(o => new OffsetCommitPartition
+                    {
+                        Index = o.Key.Partition,
+                        Offset = o.Value,
+                        LeaderEpoch = _consumer.LeaderEpochOf(t.Key, o.Key.Partition),
+                    })],
                 })],
             }).ConfigureAwait(false);
             if (refused == ErrorCode.None) MarkCommitted(due);

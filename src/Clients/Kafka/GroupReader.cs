@@ -257,7 +257,7 @@ public sealed partial class GroupReader : IAsyncDisposable
         if (await FetchOffsetsAsync(partitions).ConfigureAwait(false) is not { } committed) return;
         foreach (var p in partitions)
         {
-            var offset = committed.GetValueOrDefault(p, -1);
+            var (offset, leaderEpoch) = committed.GetValueOrDefault(p, (-1, -1));
             if (offset < 0 && _settings.NeedsCommittedOffsets)
                 throw new KafkaException(ErrorCode.OffsetOutOfRange,
                     $"group {_group} has no offset for {p}, and auto.offset.reset is none");
@@ -267,7 +267,7 @@ public sealed partial class GroupReader : IAsyncDisposable
                 // The end moves on. Unless it is committed, the next reader would skip what arrives in between.
                 if (!_settings.FromEarliest) _positions[p] = offset;
             }
-            _consumer.Assign(p.Topic, p.Partition, offset);
+            _consumer.Assign(p.Topic, p.Partition, offset, leaderEpoch);
         }
     }
 

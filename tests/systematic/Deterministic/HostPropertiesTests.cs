@@ -83,15 +83,12 @@ public class HostPropertiesTests
     public void Writes_resume_beside_a_combined_node_with_a_wrong_MTU(int machine) =>
         Assert.Empty(Correct.Run(WrongMtu(machine, bug: null)).Findings);
 
-    /// <summary>With <c>stalled-reads</c>, the deposed leader may first tell a consumer that its offset is out of
-    /// range.</summary>
     [Theory, Trait("Rule", "CTRL-REACH-10"), Trait("Tier", "Nightly")]
     [InlineData("stalled-controller", "CTRL-TIME-1"), InlineData("stalled-leader", "CTRL-TIME-1")]
     [InlineData("stalled-reads", "keeps acknowledging")]
     public void A_broker_that_ignores_its_stalled_link_to_the_ensemble_is_found(string bug, string finding) =>
-        Assert.Contains(finding,
-            FindingsAmong(Enumerable.Range(1, 300).Select(seed => WrongMtu(4 + seed % 3, bug) with { Seed = seed }))
-                .First(found => bug != "stalled-reads" || !found.EndsWith("OffsetOutOfRange")));
+        Assert.Contains(finding, FirstFindingAmong(Enumerable.Range(1, 100).Select(seed =>
+            WrongMtu(4 + seed % 3, bug) with { Seed = seed })));
 
     private static Plan WrongMtu(int machine, string? bug) =>
         new(1, 1, BrokersFlush: false, [new(0, 0, FaultKind.WrongMtu, machine)])

@@ -241,10 +241,8 @@ public class SimulatorTests
     }
 
     internal static string FirstFinding(Plan plan) =>
-        FindingsAmong(Enumerable.Range(1, 50).Select(seed => plan with { Seed = seed })).First();
+        FirstFindingAmong(Enumerable.Range(1, 50).Select(seed => plan with { Seed = seed }));
 
-    /// <summary>Yields the first finding of each run that fails, and runs only as many plans as the caller needs.
-    /// </summary>
-    internal static IEnumerable<string> FindingsAmong(IEnumerable<Plan> plans) =>
-        plans.Select(Planted.Value.Run).Where(run => run.HasFailed).Select(run => run.Findings[0]);
+    internal static string FirstFindingAmong(IEnumerable<Plan> plans) =>
+        plans.Select(Planted.Value.Run).First(run => run.HasFailed).Findings[0];
 }
