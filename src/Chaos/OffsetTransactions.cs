@@ -48,8 +48,8 @@ internal sealed class OffsetTransactions(string id, ClusterClient cluster)
             Topics = Array.ConvertAll(commit.Topics, t => new TxnOffsetCommitTopic
             {
                 Name = t.Name,
-                Partitions = Array.ConvertAll(t.Partitions,
-                    p => new TxnOffsetCommitPartition { Index = p.Index, Offset = p.Offset }),
+                Partitions = Array.ConvertAll(t.Partitions, p =>
+                    new TxnOffsetCommitPartition { Index = p.Index, Offset = p.Offset, LeaderEpoch = p.LeaderEpoch }),
             }),
         }, TimeoutMs);
         foreach (var partition in stored.Topics.SelectMany(t => t.Partitions)) Expect(partition.Error);

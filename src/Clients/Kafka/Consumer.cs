@@ -14,6 +14,8 @@ public sealed record ConsumedRecord(string Topic, int Partition, long Offset, lo
 
     /// <summary>Whether the broker has set the timestamp, and not the producer.</summary>
     public bool IsLogAppendTime { get; init; }
+
+    internal int LeaderEpoch { get; init; } = -1;
 }
 
 /// <summary>The settings of a <see cref="Consumer"/>. Most of them correspond to settings of Kafka's own
@@ -68,7 +70,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     private readonly Dictionary<int, PendingFetch> _inFlight = [];
     private readonly Dictionary<(string Topic, int Partition), long> _highWatermarks = [];
     private readonly HashSet<(string Topic, int Partition)> _outOfRange = [];
-    private readonly LastSeenEpochs _epochs = new();
+    private readonly LastSeenEpochs _epochs = new(cluster.Clock);
     private readonly SingleCallerGuard _guard = new("a consumer");
 
     /// <summary>The assigned partitions, each with the offset of the next record that the consumer will read.</summary>
@@ -83,17 +85,13 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     /// offset of the partition's start or end.</summary>
     public void Assign(string topic, int partition, long offset) => Assign(topic, partition, offset, leaderEpoch: -1);
 
-    /// <summary>Starts to read at a committed offset, from no leader before the epoch that was committed with
-    /// it.</summary>
+    /// <summary>Starts at a committed offset. Leaders of an epoch below <c>leaderEpoch</c> aren't asked.</summary>
     internal void Assign(string topic, int partition, long offset, int leaderEpoch)
     {
         _positions[(topic, partition)] = offset;
         _outOfRange.Remove((topic, partition));
         _epochs.Set((topic, partition), leaderEpoch);
     }
-
-    /// <summary>Returns the leader epoch of the last batch that was fetched from a partition, or −1.</summary>
-    internal int LeaderEpochOf(string topic, int partition) => _epochs.Of((topic, partition));
 
     /// <summary>Stops reading a partition.</summary>
     public void Unassign(string topic, int partition) => _positions.Remove((topic, partition));
@@ -178,8 +176,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         }
     }
 
+    /// <summary>Returns −1 also if the metadata names a deposed leader, so that the caller refreshes it.</summary>
     private int LeaderOf((string Topic, int Partition) p) =>
-        cluster.Topic(p.Topic) is { } topic && _epochs.IsOutdated(topic, p.Partition) ? -1
+        cluster.Topic(p.Topic) is { } topic && !_epochs.TryAccept(topic, p.Partition) ? -1
             : cluster.LeaderOf(p.Topic, p.Partition);
 
     private async Task<FetchResponse> FetchFrom(int broker, FetchRequest request)
@@ -230,7 +229,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         if (partition.Error != ErrorCode.None)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index} at offset {position}");
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
-        var epoch = _epochs.Of((topic, partition.Index));
+        int? epoch = null;
         var aborted = partition.AbortedTransactions is [_, ..] listed ? new AbortedBatches(listed) : null;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
         {
@@ -244,12 +243,13 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             if (batch.NextOffset > position)
             {
                 if (!batch.IsControl && !isAborted) Read(topic, partition.Index, position, batch, records);
-                (position, epoch) = (batch.NextOffset, batch.LeaderEpoch);
+                position = batch.NextOffset;
+                epoch = batch.LeaderEpoch;
             }
             rest = rest[batch.Size..];
         }
         _positions[(topic, partition.Index)] = position;
-        _epochs.Set((topic, partition.Index), epoch);
+        if (epoch is { } last) _epochs.Set((topic, partition.Index), last);
         return true;
     }
 
@@ -284,6 +284,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             {
                 Headers = reader.Headers(),
                 IsLogAppendTime = batch.IsLogAppendTime,
+                LeaderEpoch = batch.LeaderEpoch,
             });
         }
     }

@@ -30,7 +30,7 @@ public sealed partial class GroupReader
 
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
     /// Gives up and returns null if this consumer no longer owns any of these partitions.</summary>
-    private async Task<Dictionary<TopicPartition, (long Offset, int LeaderEpoch)>?> FetchOffsetsAsync(
+    private async Task<Dictionary<TopicPartition, Position>?> FetchOffsetsAsync(
         ImmutableSortedSet<TopicPartition> partitions)
     {
         var request = new OffsetFetchRequest
@@ -57,7 +57,8 @@ public sealed partial class GroupReader
                 if (fetched.Error == ErrorCode.None
                     && !fetched.Topics.Any(t => t.Partitions.Any(p => p.Error == ErrorCode.UnstableOffsetCommit)))
                     return fetched.Topics.SelectMany(t => t.Partitions,
-                        (t, p) => (new TopicPartition(t.Name, p.Index), (p.Offset, p.LeaderEpoch))).ToDictionary();
+                        (t, p) => (new TopicPartition(t.Name, p.Index), new Position(p.Offset, p.LeaderEpoch)))
+                        .ToDictionary();
                 if (fetched.Error == ErrorCode.NotCoordinator) Take(new CoordinatorLost(NowMs));
             }
             catch (IOException e) when (!e.IsFinal())
@@ -72,12 +73,12 @@ public sealed partial class GroupReader
 
     /// <summary>Commits offsets for the group. If the coordinator refuses some offsets, the next commit includes them
     /// again.</summary>
-    private async Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, long>> offsets)
+    private async Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, Position>> offsets)
     {
         _lastCommitMs = NowMs;
         var (member, generation, allowed) = CommitRights();
-        var due = offsets.Where(o => allowed.Contains(o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value)
-            .ToList();
+        var due = offsets
+            .Where(o => allowed.Contains(o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value.Offset).ToList();
         if (due.Count == 0 || generation < 0) return;
         _settings.Committing?.Invoke(generation);
         try
@@ -94,8 +95,8 @@ public sealed partial class GroupReader
                     Partitions = [.. t.Select(o => new OffsetCommitPartition
                     {
                         Index = o.Key.Partition,
-                        Offset = o.Value,
-                        LeaderEpoch = _consumer.LeaderEpochOf(t.Key, o.Key.Partition),
+                        Offset = o.Value.Offset,
+                        LeaderEpoch = o.Value.LeaderEpoch,
                     })],
                 })],
             }).ConfigureAwait(false);
@@ -131,12 +132,15 @@ public sealed partial class GroupReader
         }
     }
 
-    private void MarkCommitted(List<KeyValuePair<TopicPartition, long>> offsets)
+    private void MarkCommitted(List<KeyValuePair<TopicPartition, Position>> offsets)
     {
-        foreach (var (partition, offset) in offsets)
+        foreach (var (partition, (offset, _)) in offsets)
         {
             _committed[partition] = offset;
             _settings.Committed?.Invoke(partition, offset);
         }
     }
+
+    /// <summary>The offset of the next record, and the leader epoch of the one before it, or −1.</summary>
+    private readonly record struct Position(long Offset, int LeaderEpoch = -1);
 }

@@ -31,7 +31,8 @@ public sealed partial class GroupReader : IAsyncDisposable
     private readonly SingleCallerGuard _guard = new("a member of a group");
     private readonly Queue<ConsumerEffect> _pendingEffects = [];    // run by PollAsync
     private readonly Queue<ConsumedRecord> _fetched = [];           // not returned by PollAsync yet
-    private readonly SortedDictionary<TopicPartition, long> _positions = [], _committed = [];
+    private readonly SortedDictionary<TopicPartition, Position> _positions = [];
+    private readonly SortedDictionary<TopicPartition, long> _committed = [];
     private readonly CancellationTokenSource _ended = new();
     private volatile int _coordinator = -1;
     private long _lastCommitMs;
@@ -88,7 +89,7 @@ public sealed partial class GroupReader : IAsyncDisposable
         while (records.Count < _settings.MaxPollRecords && _fetched.TryDequeue(out var record))
         {
             records.Add(record);
-            _positions[new(record.Topic, record.Partition)] = record.Offset + 1;
+            _positions[new(record.Topic, record.Partition)] = new(record.Offset + 1, record.LeaderEpoch);
         }
         return records;
     }
@@ -99,7 +100,7 @@ public sealed partial class GroupReader : IAsyncDisposable
     {
         if (records.Count == 0) return;
         using var call = _guard.Enter();
-        foreach (var record in records.Reverse()) _positions[new(record.Topic, record.Partition)] = record.Offset;
+        foreach (var record in records.Reverse()) _positions[new(record.Topic, record.Partition)] = new(record.Offset);
         List<ConsumedRecord> all = [.. records, .. _fetched];
         _fetched.Clear();
         foreach (var record in all) _fetched.Enqueue(record);
@@ -257,7 +258,7 @@ public sealed partial class GroupReader : IAsyncDisposable
         if (await FetchOffsetsAsync(partitions).ConfigureAwait(false) is not { } committed) return;
         foreach (var p in partitions)
         {
-            var (offset, leaderEpoch) = committed.GetValueOrDefault(p, (-1, -1));
+            var (offset, leaderEpoch) = committed.GetValueOrDefault(p, new(-1));
             if (offset < 0 && _settings.NeedsCommittedOffsets)
                 throw new KafkaException(ErrorCode.OffsetOutOfRange,
                     $"group {_group} has no offset for {p}, and auto.offset.reset is none");
@@ -265,7 +266,7 @@ public sealed partial class GroupReader : IAsyncDisposable
             {
                 offset = await InitialOffsetOf(p).ConfigureAwait(false);
                 // The end moves on. Unless it is committed, the next reader would skip what arrives in between.
-                if (!_settings.FromEarliest) _positions[p] = offset;
+                if (!_settings.FromEarliest) _positions[p] = new(offset);
             }
             _consumer.Assign(p.Topic, p.Partition, offset, leaderEpoch);
         }

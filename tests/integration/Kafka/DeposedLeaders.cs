@@ -1,4 +1,5 @@
 using Reference.Clients.Kafka;
+using Reference.Integration.Hosting;
 using Reference.Replication.Groups.Membership;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -8,7 +9,7 @@ namespace Reference.Integration.Kafka;
 /// <summary>What our consumers do with metadata whose leader epoch is lower than that of their records.</summary>
 public sealed class DeposedLeaders : IAsyncLifetime
 {
-    private const string Topic = "topic";
+    private const string Topic = "topic", Group = "group";
     private readonly TestEnsemble _ensemble = TestEnsemble.Start();
     private readonly string _folder = Directory.CreateTempSubdirectory("deposed-").FullName;
     private TestBroker _broker = null!;
@@ -34,9 +35,8 @@ public sealed class DeposedLeaders : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_consumer_fetches_from_no_leader_before_the_epoch_of_its_position()
+    public async Task A_consumer_does_not_ask_a_leader_that_is_older_than_its_position()
     {
-        await _cluster.RefreshAsync([Topic]);
         var consumer = new Consumer(_cluster, new());
         consumer.Assign(Topic, partition: 0, offset: 2, leaderEpoch: Epoch + 1);
         Assert.Empty(await consumer.PollAsync());
@@ -46,34 +46,64 @@ public sealed class DeposedLeaders : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_consumer_reads_a_topic_that_was_created_again()
+    public void An_epoch_that_no_broker_names_is_forgotten()
     {
-        var consumer = new Consumer(_cluster, new() { MaxWaitMs = 10 });
-        consumer.Assign(Topic, partition: 0, offset: 0);
-        await ReadAsync(consumer.PollAsync);
-        Assert.InRange(consumer.LeaderEpochOf(Topic, 0), 1, Epoch);
-
-        await new AdminClient(_cluster).DeleteTopicsAsync(Topic);
-        await Create();
-        await Write();
-        await Write();
-        await _cluster.RefreshAsync([Topic]);
-
-        Assert.Equal(1, (await ReadAsync(consumer.PollAsync)).Offset);
-        Assert.Equal(0, consumer.LeaderEpochOf(Topic, 0));
+        var (clock, topic) = (new ManualClock(), _cluster.Topic(Topic)!);
+        var epochs = new LastSeenEpochs(clock);
+        epochs.Set((Topic, 0), Epoch + 1);
+        Assert.False(epochs.TryAccept(topic, partition: 0));
+        clock.Advance(LastSeenEpochs.PatienceMs - 1);
+        Assert.False(epochs.TryAccept(topic, partition: 0));
+        clock.Advance(1);
+        Assert.True(epochs.TryAccept(topic, partition: 0));
+        Assert.True(epochs.TryAccept(topic, partition: 0));
     }
 
     [Fact]
-    public async Task A_member_of_a_group_commits_the_leader_epoch_with_its_offset()
+    public async Task A_topic_that_was_created_again_may_have_a_lower_epoch()
     {
-        await using var reader = new GroupReader(_cluster, TestBroker.Client(_broker.Port), "group",
-            new([Topic], Assignor.All, Instance: null, 30_000, 100, 60_000), new() { FromEarliest = true }, _ => { });
-        await ReadAsync(reader.PollAsync);
+        var epochs = new LastSeenEpochs(new ManualClock());
+        epochs.Set((Topic, 0), Epoch);
+        Assert.True(epochs.TryAccept(_cluster.Topic(Topic)!, partition: 0));
+
+        Assert.Equal(ErrorCode.None, (await new AdminClient(_cluster).DeleteTopicsAsync(Topic))[0].Error);
+        await Create();
+        await Write();
+
+        Assert.Equal(0, Epoch);
+        Assert.True(epochs.TryAccept(_cluster.Topic(Topic)!, partition: 0));
+    }
+
+    [Fact]
+    public async Task A_member_of_a_group_commits_the_leader_epoch_of_its_last_record()
+    {
+        await using var reader = NewReader();
+        var record = await ReadAsync(reader.PollAsync);
         await reader.CloseAsync();
 
         var committed = (await (await _cluster.AnyConnection()).Send(Apis.OffsetFetch,
-            new() { GroupId = "group", Topics = [new() { Name = Topic, Partitions = [0] }] })).Topics[0].Partitions[0];
-        Assert.Equal((1, Epoch), (committed.Offset, committed.LeaderEpoch));
+            new() { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [0] }] })).Topics[0].Partitions[0];
+        Assert.InRange(record.LeaderEpoch, 1, Epoch);
+        Assert.Equal((1, record.LeaderEpoch), (committed.Offset, committed.LeaderEpoch));
+    }
+
+    [Fact]
+    public async Task A_member_of_a_group_does_not_ask_a_leader_that_is_older_than_the_committed_epoch()
+    {
+        await using (var first = NewReader())
+        {
+            await ReadAsync(first.PollAsync);
+            await first.CloseAsync();
+        }
+        OffsetCommitPartition ahead = new() { Index = 0, Offset = 2, LeaderEpoch = Epoch + 1 };
+        var stored = await (await _cluster.AnyConnection()).Send(Apis.OffsetCommit,
+            new() { GroupId = Group, GenerationId = -1, Topics = [new() { Name = Topic, Partitions = [ahead] }] });
+        Assert.Equal(ErrorCode.None, stored.Topics[0].Partitions[0].Error);
+
+        await using var reader = NewReader();
+        while (reader.Owned.IsEmpty) await reader.PollAsync();
+        Assert.Empty(await reader.PollAsync());
+        Assert.Empty(await reader.PollAsync());
     }
 
     private int Epoch => _cluster.Topic(Topic)!.Partitions[0].LeaderEpoch;
@@ -86,19 +116,23 @@ public sealed class DeposedLeaders : IAsyncLifetime
                 return record;
     }
 
+    private GroupReader NewReader() => new(_cluster, TestBroker.Client(_broker.Port), Group,
+        new([Topic], Assignor.All, Instance: null, 30_000, 100, 60_000), new() { FromEarliest = true }, _ => { });
+
     private async Task Start()
     {
         _broker = await TestBroker.StartAsync(1, _ensemble.Connect, folder: _folder);
         _cluster = TestBroker.Client(_broker.Port);
     }
 
-    private Task Create() => new AdminClient(_cluster)
-        .CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = 1, ReplicationFactor = 1 });
+    private async Task Create() => Assert.Equal(ErrorCode.None, (await new AdminClient(_cluster)
+        .CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = 1, ReplicationFactor = 1 }))[0].Error);
 
     private async Task Write()
     {
         using var client = TestBroker.Client(_broker.Port);
         using var producer = new Producer(client, new());
         Assert.Equal(ErrorCode.None, (await producer.SendAsync(Topic, null, new byte[1], 0)).Error);
+        await _cluster.RefreshAsync([Topic]);
     }
 }
