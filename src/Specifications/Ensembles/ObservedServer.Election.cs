@@ -16,7 +16,7 @@ internal sealed partial class ObservedServer
         Decides = new("ZAB-LIVE-4", "a server leads once all connected voters, a quorum, support it, and follows once "
             + "a peer leads");
 
-    /// <summary>When the server last stepped down as leader.</summary>
+    /// <summary>When the server last stepped down as leader, or started in a crash loop.</summary>
     private long? _steppedDownMs;
 
     /// <summary>The peers whose links have broken since the server started.</summary>

@@ -86,6 +86,7 @@ internal sealed partial class ObservedServer
     private bool HasObeyed(Input input) => input switch
     {
         Received { Message: AckEpoch } when ToLeader is not null => Sent is [.., (_, NewLeader)],
+        Received { Message: AckEpoch m } r => m.CurrentEpoch < State.Epoch || !IsAhead(Links[r.From]),
         Received { Message: Diff m } => Log.Last == m.From,
         Received { Message: Trunc m } => Log.Last == m.To,
         Received { Message: Snap m } => Log.Last == m.Zxid && Service.Applied == m.Zxid,

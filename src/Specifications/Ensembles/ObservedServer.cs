@@ -90,6 +90,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
         Require(Obeys, isStale || HasLeft || HasObeyed(input));
         if (HasLeft) (_promised, _acked) = ([], []);
+        CheckFailures();
         CheckElection();
         CheckDebts();
         Broken ??= Requirement.FirstBroken(NodeState.Invariants, State, this)

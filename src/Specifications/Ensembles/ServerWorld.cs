@@ -103,7 +103,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
 
     private void Boot(NodeId id, Durable disk)
     {
-        _server = _setup.Boot(rules, id, disk);
+        _server = _setup.Boot(rules, id, disk with { EarlyCrashes = Dice.OneIn(2) ? 0 : Dice.Below(5) });
         Give(new Started());
         // The note of the last commit may be ahead of a log whose last writes were lost.
         var noted = Dice.AnyOf(Dice.ZxidIn(disk.History), Dice.ZxidIn(Dice.Log(disk.AcceptedEpoch)));

@@ -1,0 +1,36 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>The properties of the count of failures, by which a server ranks itself below other candidates.</summary>
+[Rule("ZAB-INV-27")]
+internal sealed partial class ObservedServer
+{
+    private static readonly Requirement
+        Blameless = new("ZAB-INV-27", "a server ranks itself lower only after a failure of its own, and by one step"),
+        Sinks = new("ZAB-INV-27", "a leader that fails twice within initLimit, or keeps crashing, ranks itself lower"),
+        Forgiven = new("ZAB-INV-27", "a server forgets its failures after initLimit in one role, and no earlier");
+
+    /// <summary>Whether the server has stepped down, although it had no need to catch up, and hadn't lost its voters to
+    /// another candidate before it chose an epoch.</summary>
+    private bool HasFailedAsLeader => HasLeft && Last.Before.Leader == Self
+        && !Last.Step.Effects.Any(effect => effect is Persist { Write: EnterEpoch })
+        && Last is not { Input: Received { Message: Notification }, Before.Epoch: 0 };
+
+    private void CheckFailures()
+    {
+        var (before, now) = (Last.Before.Failures, State.Failures);
+        if (Last.Input is Started)
+        {
+            var isInCrashLoop = Disk.EarlyCrashes > 1;
+            Require(isInCrashLoop ? Sinks : Blameless, isInCrashLoop == now > 0);
+            Require(Blameless, now < Math.Clamp(Disk.EarlyCrashes, 1, 3));
+            if (isInCrashLoop) _steppedDownMs = NowMs;
+        }
+        var hasLostALink = Last is { Before.Leader: null, Input: Connected or Disconnected or AlarmFired };
+        Require(Blameless, now <= before + (HasFailedAsLeader || hasLostALink ? 1 : 0));
+        Require(Sinks, now > before || !(HasFailedAsLeader && NowMs - _steppedDownMs < setup.InitMs));
+        Require(Forgiven, now >= before || now == 0 && IsUpToDate && !(NowMs - _steppedDownMs < setup.InitMs));
+        Require(Forgiven, now == 0 || !Service.Serves || NowMs - _sinceMs <= setup.InitMs);
+    }
+}
