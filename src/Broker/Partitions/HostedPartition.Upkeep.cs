@@ -12,6 +12,8 @@ public sealed partial class HostedPartition
 
     private const long BetweenTimestampWarningsMs = 86_400_000;
 
+    private static readonly long MaxCleanerBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
+
     private long _nextTimestampWarningMs;
     private bool _hasFlushDeadline, _looksForSuccessor;
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
@@ -86,7 +88,8 @@ public sealed partial class HostedPartition
         // Compaction covers only flushed segments, and an idle log has no append that would trigger the flush.
         if (log.HasUnflushedSegments) RequestFlush();
         var upTo = host.Replica.CompactableUpTo(State, log.Transactions);
-        var compaction = log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica);
+        var bufferBytes = Math.Min(host.Live.LogCleanerDedupeBufferSize, MaxCleanerBytes);
+        var compaction = log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica, bufferBytes);
         _isCompacting = compaction is not null;
         return compaction;
     }
@@ -114,7 +117,8 @@ public sealed partial class HostedPartition
         Future?.NoteTruncation(0);      // The copy will share this log's producers, so it needs the same batches.
         host.MarkChanged(this);
         _segments = log.SegmentCount;
-        host.LogInfo($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes");
+        host.LogInfo($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes"
+            + (result.IsUnfinished ? ". The keys have filled the buffer, so another pass follows" : ""));
     }
 
     /// <summary>Deletes all records before the given offset from this leader's log.</summary>

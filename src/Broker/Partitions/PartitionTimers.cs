@@ -21,6 +21,7 @@ internal sealed class PartitionTimers
     private long? _timeoutAlarmMs;
     private long _nextRetriesMs;
     private long? _compactionPauseMs;       // null during a round of compactions
+    private bool _hasUnfinishedCompaction;  // in this round
     private int _producerExpiryPeriodMs;
 
     public PartitionTimers(HostedPartitions host, MessageQueue<Work> inbox)
@@ -163,7 +164,8 @@ internal sealed class PartitionTimers
     }
 
     /// <summary>Compacts each log in the queue that needs compaction, one after the other. When the queue is empty,
-    /// this method sets a timer for the next check of all logs.</summary>
+    /// this method sets a timer for the next check of all logs, or begins that at once if a log needs another pass.
+    /// </summary>
     private void Compact(Queue<HostedPartition> round)
     {
         while (round.TryPeek(out var partition))
@@ -181,12 +183,16 @@ internal sealed class PartitionTimers
             Compaction = compaction;
             _host.WhenDone(compaction, () =>
             {
+                _hasUnfinishedCompaction |= compaction.Result is { IsUnfinished: true };
                 partition.WhenReady(() => partition.EndCompaction(compaction.Result));
                 Compact(round);
             });
             return;
         }
-        PauseCompaction();
+        var goesOn = _hasUnfinishedCompaction;
+        _hasUnfinishedCompaction = false;
+        if (goesOn) Compact(new(_host.Lookup.All));
+        else PauseCompaction();
     }
 
     /// <summary>Lets a round wait for a parked partition, but only for a while, because its job may hang.</summary>

@@ -221,6 +221,10 @@ public sealed record BrokerSettings
     /// (<c>log.cleaner.backoff.ms</c>).</summary>
     public long LogCleanerBackoffMs { get; init; } = 15_000;
 
+    /// <summary>The most memory for the keys of one pass of compaction, in bytes
+    /// (<c>log.cleaner.dedupe.buffer.size</c>). The broker takes no more than a quarter of its heap.</summary>
+    public long LogCleanerDedupeBufferSize { get; init; } = Storage.OffsetMap.DefaultBytes;
+
     public double LogCleanerMinCleanableRatio { get; init; } = 0.5;
 
     public long LogCleanerMinCompactionLagMs { get; init; }

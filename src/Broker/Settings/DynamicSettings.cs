@@ -13,7 +13,7 @@ public static class DynamicSettings
     /// store these keys, and warn.</summary>
     private static readonly string[] Tolerated =
     [
-        "background.threads", "log.cleaner.dedupe.buffer.size", "log.cleaner.io.buffer.load.factor",
+        "background.threads", "log.cleaner.io.buffer.load.factor",
         "log.cleaner.io.buffer.size", "log.cleaner.io.max.bytes.per.second", "log.cleaner.threads", "num.io.threads",
         "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
         "log.local.retention.bytes", "log.local.retention.ms", "remote.fetch.max.wait.ms",

@@ -226,6 +226,10 @@ internal static class ObeyedKeys
         Number("log.cleaner.backoff.ms", Long(0), s => s.LogCleanerBackoffMs,
             (s, n) => s with { LogCleanerBackoffMs = Math.Max(n, 1) },
             "How often the broker looks for logs to compact.") with { IsDynamic = true },
+        Number("log.cleaner.dedupe.buffer.size", Long(), s => s.LogCleanerDedupeBufferSize,
+            (s, n) => s with { LogCleanerDedupeBufferSize = n },
+            "The memory for a compaction's keys, at 20 bytes each, but at most a quarter of the heap. More keys take "
+            + "more passes.") with { IsDynamic = true },
     ];
 
     private static BrokerKey[] Groups() =>

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using Org.BouncyCastle.Crypto.Digests;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication.Replicas;
@@ -31,18 +29,22 @@ public sealed class LogCompaction(
     /// deletes such files.</summary>
     public const string Suffix = ".cleaned";
 
-    private readonly Sha256Digest _sha = new();
-    private readonly Dictionary<UInt128, long> _latest = [];
     private readonly Dictionary<long, Queue<long>> _lastOfProducers = [];
     private readonly Dictionary<long, long> _lastMarkers = [];
 
     /// <summary>The offset of the first tombstone that <see cref="Run"/> has kept, or the largest number.</summary>
     internal long FirstTombstone { get; private set; } = long.MaxValue;
 
+    /// <summary>The first offset whose key found no room in <see cref="Latest"/>, or null if all did.</summary>
+    internal long? FullAt { get; private set; }
+
+    internal OffsetMap Latest { get; init; } = new(OffsetMap.DefaultBytes);
+
     /// <summary>Decides about the batches of transactions, and knows the producers that haven't expired.</summary>
     internal TransactionCleaning Transactions { get; init; } = TransactionCleaning.None;
 
-    /// <summary>Compacts segments and writes the remaining records to new files.</summary>
+    /// <summary>Compacts segments and writes the remaining records to new files. If the dirty records have more than
+    /// six million keys, only the first so many replace older records.</summary>
     /// <param name="segments">The segments to compact, starting with the first segment of the log.</param>
     /// <param name="dirtyFrom">The first offset that hasn't been compacted yet.</param>
     /// <param name="tombstonesBelow">Compaction removes all tombstones below this offset.</param>
@@ -53,7 +55,23 @@ public sealed class LogCompaction(
     /// <exception cref="ObjectDisposedException">A segment was deleted in the meantime.</exception>
     public ImmutableArray<CompactedSegment> Run(ImmutableArray<Segment> segments, long dirtyFrom, long tombstonesBelow)
     {
-        foreach (var segment in segments) BuildOffsetMap(segment, dirtyFrom);
+        var done = RunPass(ref segments, dirtyFrom, tombstonesBelow);
+        return [.. done.Select(one => one with
+        {
+            Batches = [.. CompactionOutput.BatchesOf(disk, one.Path)
+                .Select(batch => (batch.LastOffset, batch.MaxTimestamp, batch.Position, batch.Size))],
+        })];
+    }
+
+    /// <summary>Does the same, but leaves the lists of batches in their files. It cuts <c>segments</c> after the one in
+    /// which the keys have filled the buffer.</summary>
+    [Rule("LOG-COMPACT-8")]
+    internal ImmutableArray<CompactedSegment> RunPass(ref ImmutableArray<Segment> segments, long dirtyFrom,
+        long tombstonesBelow)
+    {
+        var count = 0;
+        while (count < segments.Length && FullAt is null) BuildOffsetMap(segments[count++], dirtyFrom);
+        segments = segments[..count];
         var done = ImmutableArray.CreateBuilder<CompactedSegment>();
         try
         {
@@ -61,7 +79,7 @@ public sealed class LogCompaction(
         }
         catch
         {
-            foreach (var compacted in done) disk.Delete(compacted.Path);
+            foreach (var compacted in done) CompactionOutput.Delete(disk, compacted.Path);
             throw;
         }
         return done.ToImmutable();
@@ -73,34 +91,36 @@ public sealed class LogCompaction(
         ImmutableArray<CompactedSegment>.Builder done)
     {
         using var output =
-            new Output(disk, $"{Segment.PathOf(folder, segments[at].BaseOffset, Segment.LogSuffix)}{Suffix}");
+            new CompactionOutput(disk, Segment.PathOf(folder, segments[at].BaseOffset, Segment.LogSuffix + Suffix));
         var (first, changed) = (at, false);
         do changed |= Rewrite(segments[at++], output, tombstonesBelow);
         while (at < segments.Length && output.Length + segments[at].Size <= settings.SegmentBytes
             && segments[at].NextOffset - segments[first].BaseOffset < int.MaxValue);
-        if (changed || at - first > 1) done.Add(new(segments[first..at], output.Keep(), [.. output.Batches]));
+        if (changed || at - first > 1) done.Add(new(segments[first..at], output.Keep(), []));
     }
 
     /// <summary>Reads a segment to find the latest offset of each key. Also finds the last batches of each
-    /// producer.</summary>
+    /// producer that hasn't expired.</summary>
     private void BuildOffsetMap(Segment segment, long dirtyFrom)
     {
         using var scanner = new BatchScanner(segment, 0);
         while (scanner.MoveToIntact())
         {
+            var isKnown = scanner.Producer.ProducerId >= 0 && Transactions.Knows(scanner.Producer.ProducerId);
             if (scanner.IsControl)
             {
-                _lastMarkers[scanner.Producer.ProducerId] = scanner.BaseOffset;
+                if (isKnown) _lastMarkers[scanner.Producer.ProducerId] = scanner.BaseOffset;
                 continue;
             }
-            if (scanner.Producer.ProducerId >= 0)
+            if (isKnown)
             {
                 if (!_lastOfProducers.TryGetValue(scanner.Producer.ProducerId, out var last))
                     _lastOfProducers[scanner.Producer.ProducerId] = last = [];
                 if (last.Count == ProducerState.BatchesKept) last.Dequeue();
                 last.Enqueue(scanner.BaseOffset);
             }
-            if (scanner.LastOffset < dirtyFrom || Transactions.Index.IsAborted(scanner.Producer)) continue;
+            if (scanner.LastOffset < dirtyFrom || FullAt is not null) continue;
+            if (Transactions.Index.IsAborted(scanner.Producer)) continue;
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
             if (TryDecompress(bytes.Memory, out var why) is not { } records)
@@ -109,7 +129,9 @@ public sealed class LogCompaction(
                 continue;
             }
             var record = new RecordReader(batch, records);
-            while (record.MoveNext()) if (record.HasKey) _latest[HashOf(record.Key)] = record.Offset;
+            while (FullAt is null && record.MoveNext())
+                if (record.HasKey && record.Offset >= dirtyFrom && !Latest.TryPut(record.Key, record.Offset))
+                    FullAt = record.Offset;
         }
     }
 
@@ -118,7 +140,7 @@ public sealed class LogCompaction(
     /// <remarks>The segment's last batch stays even without records, because it shows where the segment ends. Each
     /// producer's last batches and last marker stay too, so that a new replica learns its numbers and epochs.</remarks>
     [Rule("LOG-COMPACT-4")]
-    private bool Rewrite(Segment segment, Output output, long tombstonesBelow)
+    private bool Rewrite(Segment segment, CompactionOutput output, long tombstonesBelow)
     {
         var changed = false;
         using var scanner = new BatchScanner(segment, 0);
@@ -130,13 +152,13 @@ public sealed class LogCompaction(
             if (batch.IsControl)
             {
                 var marker = Transactions.Clean(batch, mustStay);
-                if (!marker.IsEmpty) output.Add(new(marker), marker);
+                if (!marker.IsEmpty) output.Add(new(marker));
                 changed |= marker != batch.Bytes;
                 continue;
             }
             Transactions.Note(batch);
             var kept = KeptRecords(bytes.Memory, tombstonesBelow, out var count);
-            if (kept is null && (count > 0 || mustStay)) output.Add(batch, bytes.Span);
+            if (kept is null && (count > 0 || mustStay)) output.Add(batch);
             else if (count > 0 || mustStay) Write(batch, kept!, count, output);
             changed |= kept is not null || (count == 0 && !mustStay);
         }
@@ -161,7 +183,7 @@ public sealed class LogCompaction(
         var record = new RecordReader(batch, records);
         while (record.MoveNext())
         {
-            var latest = record.HasKey ? _latest.GetValueOrDefault(HashOf(record.Key), -1) : -1;
+            var latest = record.HasKey ? Latest.LatestOf(record.Key) : -1;
             var isTombstone = record.HasKey && !record.HasValue;
             if (!Compaction.Keeps(record.Offset, latest, isTombstone, tombstonesBelow)) continue;
             if (isTombstone) FirstTombstone = Math.Min(FirstTombstone, record.Offset);
@@ -174,10 +196,9 @@ public sealed class LogCompaction(
     /// <summary>Writes a batch from which compaction has removed records. The batch keeps its offsets, timestamps,
     /// leader epoch, producer and sequence numbers.</summary>
     [Rule("LOG-COMPACT-4")]
-    private static void Write(RecordBatch batch, ArrayBufferWriter<byte> records, int count, Output output)
+    private static void Write(RecordBatch batch, ArrayBufferWriter<byte> records, int count, CompactionOutput output)
     {
-        var bytes = BatchCompression.Build(batch, count, batch.Compression, records.WrittenSpan);
-        output.Add(new(bytes), bytes);
+        output.Add(new(BatchCompression.Build(batch, count, batch.Compression, records.WrittenSpan)));
     }
 
     /// <summary>Decompresses the records of a batch, or returns null if they are unreadable. Compaction keeps an
@@ -202,16 +223,6 @@ public sealed class LogCompaction(
         }
     }
 
-    /// <summary>Returns the first 16 bytes of a key's SHA-256 hash. Compaction stores this hash instead of the key to
-    /// save memory.</summary>
-    private UInt128 HashOf(ReadOnlySpan<byte> key)
-    {
-        Span<byte> hash = stackalloc byte[_sha.GetDigestSize()];
-        _sha.BlockUpdate(key);
-        _sha.DoFinal(hash);
-        return BinaryPrimitives.ReadUInt128BigEndian(hash);
-    }
-
     /// <summary>Contains the bytes of one batch, in a buffer that is reused later.</summary>
     private readonly struct Bytes : IDisposable
     {
@@ -229,47 +240,5 @@ public sealed class LogCompaction(
         public Span<byte> Span => Memory.Span;
 
         public void Dispose() => ArrayPool<byte>.Shared.Return(_buffer);
-    }
-
-    /// <summary>A new segment file. If this object is disposed before <see cref="Keep"/> was called, the file is
-    /// deleted.</summary>
-    private sealed class Output : IDisposable
-    {
-        private readonly IDisk _disk;
-        private readonly IFile _file;
-        private readonly string _path;
-        private bool _isKept;
-
-        public Output(IDisk disk, string path)
-        {
-            (_disk, _path) = (disk, path);
-            disk.Delete(path);
-            _file = disk.Open(path, create: true);
-        }
-
-        public int Length { get; private set; }
-
-        public List<(long LastOffset, long MaxTimestamp, int Position, int Size)> Batches { get; } = [];
-
-        public void Add(RecordBatch batch, ReadOnlySpan<byte> bytes)
-        {
-            _file.Write(Length, bytes);
-            Batches.Add((batch.LastOffset, batch.MaxTimestamp, Length, bytes.Length));
-            Length += bytes.Length;
-        }
-
-        /// <summary>Flushes the compaction's output file to disk, and returns the file's path.</summary>
-        public string Keep()
-        {
-            _file.Flush();
-            _isKept = true;
-            return _path;
-        }
-
-        public void Dispose()
-        {
-            _file.Dispose();
-            if (!_isKept) _disk.Delete(_path);
-        }
     }
 }

@@ -5,11 +5,10 @@ namespace Reference.Broker.Storage;
 
 public sealed partial class PartitionLog
 {
-    private ImmutableArray<Compacted> _passes = [];
-    private long _firstTombstone = long.MaxValue;       // among the records that the last compaction has kept
+    private CompactionProgress _compacted = CompactionProgress.None;
 
     /// <summary>The first offset that hasn't been compacted yet.</summary>
-    public long DirtyFrom => _passes.IsEmpty ? 0 : _passes[^1].UpTo;
+    public long DirtyFrom => _compacted.DirtyFrom;
 
     /// <summary>Whether a segment before the last one may not be on disk yet.</summary>
     internal bool HasUnflushedSegments => _segments is [.., var closed, _] && RecoveryPoint < closed.NextOffset;
@@ -20,9 +19,11 @@ public sealed partial class PartitionLog
     /// <param name="upTo">The last stable offset. Records at or above it stay unchanged.</param>
     /// <param name="nowMs">The current time.</param>
     /// <param name="rules">Decides which markers go. Without it, all stay.</param>
-    internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs, Replica? rules = null)
+    /// <param name="bufferBytes">The most memory for the keys.</param>
+    internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs, Replica? rules = null,
+        long bufferBytes = OffsetMap.DefaultBytes)
     {
-        var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
+        var below = Compaction.TombstonesBelow(_compacted.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         var count = CountCleanable(Math.Min(upTo, RecoveryPoint), below, nowMs);
         if (count == 0) return null;
         var segments = _segments[..count].ToImmutableArray();
@@ -30,15 +31,18 @@ public sealed partial class PartitionLog
         var truncations = _truncations;
         var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable)
         {
+            Latest = new(bufferBytes),
             Transactions = new(rules, Transactions, Producers.Known, nowMs, Settings.Compaction.TombstonesKeptMs),
         };
         return Task.Run(() =>
         {
             try
             {
-                var compacted = compaction.Run(segments, dirtyFrom, below);
-                return (CompactionResult?)new CompactionResult(compacted, segments[^1].NextOffset, truncations)
+                var compacted = compaction.RunPass(ref segments, dirtyFrom, below);
+                var end = segments[^1].NextOffset;
+                return (CompactionResult?)new CompactionResult(compacted, compaction.FullAt ?? end, truncations)
                 {
+                    RewrittenUpTo = end,
                     FirstTombstone = compaction.FirstTombstone,
                     RemovedAborts = compaction.Transactions.RemovedAborts,
                 };
@@ -59,13 +63,14 @@ public sealed partial class PartitionLog
         });
     }
 
-    /// <summary>Returns how many segments to compact. The dirty ratio doesn't count if a record is overdue, or if a
-    /// tombstone has expired.</summary>
-    [Rule("LOG-COMPACT-7")]
+    /// <summary>Returns how many segments to compact. The dirty ratio doesn't count if a record is overdue, if a
+    /// tombstone has expired, or if the last compaction ended early.</summary>
+    [Rule("LOG-COMPACT-7"), Rule("LOG-COMPACT-8")]
     private int CountCleanable(long upTo, long tombstonesBelow, long nowMs)
     {
-        var hasExpired = _firstTombstone < tombstonesBelow;
-        var isDue = hasExpired || _segments.Any(segment => segment.NextOffset > DirtyFrom && IsOverdue(segment, nowMs));
+        var hasExpired = _compacted.FirstTombstone < tombstonesBelow;
+        var isDue = hasExpired || _compacted.IsUnfinished
+            || _segments.Any(segment => segment.NextOffset > DirtyFrom && IsOverdue(segment, nowMs));
         var settings = isDue ? Settings.Compaction with { MinDirtyRatio = 0 } : Settings.Compaction;
         var count = Compaction.Cleanable(Shapes, DirtyFrom, settings, nowMs, upTo);
         return count == 0 && hasExpired ? _segments.SkipLast(1).Count(one => one.NextOffset <= DirtyFrom) : count;
@@ -91,16 +96,34 @@ public sealed partial class PartitionLog
         foreach (var compacted in result.Segments)
         {
             var at = _segments.IndexOf(compacted.Sources[0]);
-            if (at < 0 || result.Truncations != _truncations) _disk.Delete(compacted.Path);
-            else Replace(at, compacted);
+            if (at >= 0 && result.Truncations == _truncations) Replace(at, compacted);
+            CompactionOutput.Delete(_disk, compacted.Path);
         }
         if (result.Truncations != _truncations) return 0;
         if (!result.Segments.IsEmpty) _producerFiles.StoreAborted(_segments, Transactions);
         if (isPartial) return before - Size;
-        var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
-        _passes = [.. _passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)];
-        _firstTombstone = result.FirstTombstone;
+        var below = Compaction.TombstonesBelow(_compacted.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
+        _compacted = new([.. _compacted.Passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)],
+            result.FirstTombstone, result.IsUnfinished);
+        _compacted.Write(_disk, Folder, _segments);
         return before - Size;
+    }
+
+    [Rule("LOG-COMPACT-9")]
+    private void LoadCompactionProgress()
+    {
+        _compacted = CompactionProgress.Read(_disk, Folder, _segments) ?? CompactionProgress.None;
+        if (_compacted != CompactionProgress.None) return;
+        _disk.Delete($"{Folder}/{CompactionProgress.Name}");
+        _disk.FlushFolder(Folder);
+    }
+
+    /// <summary>Makes the whole log dirty. The caller flushes the folder before it removes any record.</summary>
+    [Rule("LOG-COMPACT-9")]
+    private void ForgetCompactions()
+    {
+        if (_compacted != CompactionProgress.None) _disk.Delete($"{Folder}/{CompactionProgress.Name}");
+        _compacted = CompactionProgress.None;
     }
 
     /// <summary>Returns whether a new file is useless, although some of its segments remain. They stay dirty.
@@ -115,7 +138,7 @@ public sealed partial class PartitionLog
     [Rule("LOG-TXN-2")]
     private void ForgetRemovedMarkers(CompactionResult result)
     {
-        _producerFiles.DeleteSnapshots(offset => offset < result.UpTo);
+        _producerFiles.DeleteSnapshots(offset => offset < result.RewrittenUpTo);
         if (result.RemovedAborts.Count == 0) return;
         var kept = Transactions.Aborted.Where(aborted => !result.RemovedAborts.Contains(aborted.LastOffset));
         Producers.Transactions = Transactions with { Aborted = [.. kept] };
@@ -145,8 +168,10 @@ public sealed partial class PartitionLog
 
         var segment = Segment.Create(_disk, Folder, first.BaseOffset, exists: true);
         segment.BeginIndexing();
-        foreach (var (lastOffset, maxTimestamp, position, size) in compacted.Batches)
+        segment.BeginGathering();
+        foreach (var (lastOffset, maxTimestamp, position, size) in CompactionOutput.BatchesOf(_disk, compacted.Path))
             segment.IndexBatch(lastOffset, maxTimestamp, position, size, Settings.IndexIntervalBytes);
+        segment.EndGathering();
         segment.Seal();
         segment.EndIndexing();
         _segments.RemoveRange(at, compacted.Sources.Length);
@@ -165,6 +190,12 @@ public sealed record CompactionResult(ImmutableArray<CompactedSegment> Segments,
 {
     /// <summary>Whether the compaction failed only because the disk had no room for the new files.</summary>
     public bool IsDiskFull => Fault is DiskException { IsFull: true };
+
+    /// <summary>The end of the segments that the compaction has copied.</summary>
+    internal long RewrittenUpTo { get; init; }
+
+    /// <summary>Whether dirty records are left among those, because their keys found no room.</summary>
+    internal bool IsUnfinished => UpTo < RewrittenUpTo;
 
     /// <inheritdoc cref="LogCompaction.FirstTombstone"/>
     internal long FirstTombstone { get; init; } = long.MaxValue;

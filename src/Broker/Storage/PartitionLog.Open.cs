@@ -79,6 +79,7 @@ public sealed partial class PartitionLog
         epochs.Store();
         opened.RepairFirstEpoch();
         opened.CheckLatestEpochs();
+        if (names.Contains(CompactionProgress.Name)) opened.LoadCompactionProgress();
         return opened;
 
         bool Recover(Segment segment, long? next, bool isLast)
@@ -182,6 +183,6 @@ public sealed partial class PartitionLog
         bool IsUseless(string name) => LogFiles.OfSegment(name)
             is (var baseOffset, Segment.IndexSuffix or Segment.TimeIndexSuffix or Segment.IndexingSuffix)
             ? bases.BinarySearch(baseOffset) < 0
-            : LogFiles.IsLeftOver(name);
+            : LogFiles.IsLeftOver(name) && name != CompactionProgress.Name;
     }
 }

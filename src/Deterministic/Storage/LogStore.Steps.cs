@@ -107,6 +107,7 @@ internal sealed partial class LogStore
             if (done.GetAwaiter().GetResult() is not { } result) return;
             if (_run.OneIn(3)) DeleteRecords();
             _run.Reach("compacted", $"up to {result.UpTo}");
+            if (result.IsUnfinished) _run.Reach("full key buffer");
             _log.Replace(result, _run.Clock.WallMs);
             _future?.NoteTruncation(0);
             Judge();        // before new records hide what it has done to a key
@@ -114,7 +115,8 @@ internal sealed partial class LogStore
         if (_compaction is null && _future is null)
         {
             var stable = Math.Min(_highWatermark, _log.Transactions.FirstUnstable(_highWatermark));
-            _compaction = _log.BeginCompaction(Math.Max(stable, _log.StartOffset), _run.Clock.WallMs, Rules);
+            _compaction = _log.BeginCompaction(Math.Max(stable, _log.StartOffset), _run.Clock.WallMs, Rules,
+                bufferBytes: _random.Any(0, 100, 10_000, 10_000));
             if (_compaction is null) return;
             _run.Note("a compaction begins");
             _model.BeginCompaction(_highWatermark, _run.Clock.WallMs, _settings.Compaction.TombstonesKeptMs);

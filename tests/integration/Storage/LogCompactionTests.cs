@@ -33,10 +33,12 @@ public class LogCompactionTests : LogOnDisk
         log.Flush();
     }
 
-    private static async Task Compact(PartitionLog log, long nowMs = 0)
+    /// <summary>Returns false if the log needed no compaction.</summary>
+    private static async Task<bool> Compact(PartitionLog log, long nowMs = 0, long bufferBytes = OffsetMap.DefaultBytes)
     {
-        if (log.BeginCompaction(log.EndOffset, nowMs) is { } compaction && await compaction is { } result)
-            log.Replace(result, nowMs);
+        if (log.BeginCompaction(log.EndOffset, nowMs, null, bufferBytes) is not { } compaction) return false;
+        log.Replace((await compaction)!, nowMs);
+        return true;
     }
 
     private static List<(long Offset, string Key, string? Value)> Records(PartitionLog log)
@@ -159,6 +161,75 @@ public class LogCompactionTests : LogOnDisk
         var known = ProducerRules.Standard.Of(again.IdempotentBatches()).States[77].Batches;
         Assert.Equal([4, 6, 8, 10, 12], known.Select(batch => batch.FirstSequence));
         Assert.All(known, batch => Assert.Equal(2, batch.Records));
+    }
+
+    [Theory, Trait("Rule", "LOG-COMPACT-8"), Trait("Rule", "LOG-COMPACT-9")]
+    [InlineData(0), InlineData(100), InlineData(300)]
+    public async Task Passes_with_a_small_buffer_and_a_restart_after_each_leave_one_record_of_each_key(int bufferBytes)
+    {
+        var lazy = Compacting with { Compaction = new(MinDirtyRatio: 1, 0, 100) };
+        using (var log = Open(lazy)) Fill(log, Rounds(3, 20));
+        for (var passes = 0; ; passes++)
+        {
+            using var log = Open(lazy);
+            var dirtyFrom = log.DirtyFrom;
+            if (await Compact(log, bufferBytes: bufferBytes))
+            {
+                Assert.True(log.DirtyFrom > dirtyFrom);
+                continue;
+            }
+            Assert.InRange(passes, 2, 60);
+            Assert.Equal(log.Shapes[^2].EndOffset, dirtyFrom);
+            Assert.Equal(Enumerable.Range((int)dirtyFrom - 20, 80 - (int)dirtyFrom).Select(offset => (long)offset),
+                Records(log).Select(record => record.Offset));
+            return;
+        }
+    }
+
+    [Fact, Trait("Rule", "LOG-COMPACT-9")]
+    public async Task A_restart_does_not_make_a_tombstone_wait_anew()
+    {
+        using (var log = Open(Compacting))
+        {
+            Fill(log, [("gone", "value"), ("gone", null), .. Rounds(10, 5)]);
+            await Compact(log, nowMs: 1000);
+        }
+        using var again = Open(Compacting);
+        Assert.False(await Compact(again, nowMs: 1099));
+        Assert.True(await Compact(again, nowMs: 1100));
+        Assert.DoesNotContain(Records(again), record => record.Key == "gone");
+    }
+
+    [Fact, Trait("Rule", "LOG-COMPACT-9")]
+    public async Task A_backup_whose_segments_are_older_than_its_progress_is_compacted_anew()
+    {
+        Dictionary<string, byte[]> backup;
+        using (var log = Open(Compacting))
+        {
+            Fill(log, [("gone", "value"), ("gone", null), .. Rounds(10, 5)]);
+            backup = Directory.GetFiles(FullPath("t-0")).ToDictionary(path => path, File.ReadAllBytes);
+            await Compact(log, nowMs: 1000);
+        }
+        foreach (var (path, bytes) in backup) File.WriteAllBytes(path, bytes);
+
+        using var restored = Open(Compacting);
+        Assert.Equal(0, restored.DirtyFrom);
+        await Compact(restored, nowMs: 2000);
+        Assert.Equal([null], Records(restored).Where(record => record.Key == "gone").Select(record => record.Value));
+    }
+
+    [Theory, Trait("Rule", "LOG-COMPACT-9"), InlineData("truncation"), InlineData("damage")]
+    public async Task The_progress_of_compaction_is_forgotten_after(string what)
+    {
+        using (var log = Open(Compacting))
+        {
+            Fill(log, Rounds(10, 5));
+            await Compact(log);
+            if (what == "truncation") log.TruncateTo(log.EndOffset - 2);
+            else File.AppendAllText(FullPath($"t-0/{CompactionProgress.Name}"), "x");
+        }
+        using var again = Open(Compacting);
+        Assert.Equal(0, again.DirtyFrom);
     }
 
     [Fact, Trait("Rule", "LOG-COMPACT-5")]

@@ -53,6 +53,7 @@ public class StorageCheckTests
         [
             "compacted", "removed tombstone", "marker", "truncate", "delete", "move", "kill inside a step",
             "clean stop", "power failure", "damage", "flipped bit", "loss reported", "snapshot", "install",
+            "full key buffer",
         ];
         Assert.Empty(goals.Except(report.Reached.Keys));
     }

@@ -1,0 +1,68 @@
+using System.Globalization;
+using System.IO.Hashing;
+using System.Text;
+using Reference.Hosting;
+using Reference.Replication.Replicas;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>How far a log has been compacted, and the file that keeps this over a restart.</summary>
+/// <remarks>The file has four lines of numbers: a CRC-32 of the rest, the last two parameters, the passes, and the base
+/// offset and size of each compacted segment. It is never flushed, since losing it only costs work.</remarks>
+/// <param name="Passes">The compactions that a tombstone may still wait for, and the last one.</param>
+/// <param name="FirstTombstone">The offset of the first tombstone that the last compaction has kept.</param>
+/// <param name="IsUnfinished">Whether the last compaction ended early, because its keys had filled the buffer.</param>
+[Rule("LOG-COMPACT-9")]
+internal sealed record CompactionProgress(ImmutableArray<Compacted> Passes, long FirstTombstone, bool IsUnfinished)
+{
+    /// <summary>Kafka and earlier releases wouldn't keep the file true, so it has a name that they delete.</summary>
+    public const string Name = "00000000000000000000" + ProducerSnapshot.Suffix + LogCompaction.Suffix;
+
+    public static CompactionProgress None { get; } = new([], long.MaxValue, IsUnfinished: false);
+
+    public long DirtyFrom => Passes.IsEmpty ? 0 : Passes[^1].UpTo;
+
+    /// <summary>Returns null if the file is damaged, or describes other segments, as it may in a backup. Otherwise a
+    /// tombstone could go while the value that it hides stays.</summary>
+    public static CompactionProgress? Read(IDisk disk, string folder, IReadOnlyList<Segment> segments)
+    {
+        if (TextFile.Read(disk, $"{folder}/{Name}").Split('\n', 2) is not [var checksum, var text]
+            || checksum != ChecksumOf(text)
+            || Array.ConvertAll(text.Split('\n'), Parse) is not [[var first, var unfinished], var passes, var sizes])
+            return null;
+        var progress = new CompactionProgress(
+            [.. passes.Chunk(2).Select(pass => new Compacted(pass[0], pass[1]))], first, unfinished == 1);
+        var known = sizes.Chunk(2).Select(pair => (pair[0], pair[1])).ToHashSet();
+        return progress.DirtyFrom <= segments[^1].BaseOffset && known.IsSupersetOf(progress.SizesIn(segments))
+            ? progress
+            : null;
+    }
+
+    public void Write(IDisk disk, string folder, IReadOnlyList<Segment> segments)
+    {
+        var text = string.Join('\n', Format([(FirstTombstone, IsUnfinished ? 1 : 0)]),
+            Format(Passes.Select(pass => (pass.UpTo, pass.AtMs))), Format(SizesIn(segments)));
+        try
+        {
+            using var file = disk.Open($"{folder}/{Name}", create: true);
+            file.SetLength(0);
+            file.Write(0, Encoding.UTF8.GetBytes($"{ChecksumOf(text)}\n{text}"));
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            // The next compaction tries again.
+        }
+    }
+
+    private IEnumerable<(long, long)> SizesIn(IReadOnlyList<Segment> segments) =>
+        segments.TakeWhile(one => one.BaseOffset < DirtyFrom).Select(one => (one.BaseOffset, (long)one.Size));
+
+    private static string Format(IEnumerable<(long, long)> pairs) => string.Join(' ',
+        pairs.Select(pair => string.Create(CultureInfo.InvariantCulture, $"{pair.Item1} {pair.Item2}")));
+
+    private static long[] Parse(string line) => Array.ConvertAll(line.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+        number => long.Parse(number, CultureInfo.InvariantCulture));
+
+    private static string ChecksumOf(string text) =>
+        Crc32.HashToUInt32(Encoding.UTF8.GetBytes(text)).ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,30 @@
+using Reference.Broker.Storage;
+
+namespace Reference.Integration.Storage;
+
+[Trait("Rule", "LOG-COMPACT-8")]
+public sealed class OffsetMapTests
+{
+    [Fact]
+    public void The_map_takes_a_key_for_each_20_bytes_and_then_only_keys_that_it_has()
+    {
+        var (map, keys) = (new OffsetMap(2_000_000), 0);
+        while (map.TryPut(BitConverter.GetBytes(keys), 10 + keys)) keys++;
+
+        Assert.InRange(keys, 99_990, 100_000);
+        for (var key = 0; key < keys; key++) Assert.Equal(10 + key, map.LatestOf(BitConverter.GetBytes(key)));
+        Assert.Equal(-1, map.LatestOf(BitConverter.GetBytes(keys)));
+        Assert.True(map.TryPut(BitConverter.GetBytes(0), 200_000));
+        Assert.Equal(200_000, map.LatestOf(BitConverter.GetBytes(0)));
+    }
+
+    [Fact]
+    public void An_offset_that_is_too_far_from_the_first_needs_another_pass()
+    {
+        var map = new OffsetMap(OffsetMap.DefaultBytes);
+        Assert.True(map.TryPut("a"u8, 1L << 40));
+        Assert.True(map.TryPut("b"u8, (1L << 40) + uint.MaxValue - 1));
+        Assert.False(map.TryPut("a"u8, (1L << 40) + uint.MaxValue));
+        Assert.Equal((1L << 40, (1L << 40) + uint.MaxValue - 1), (map.LatestOf("a"u8), map.LatestOf("b"u8)));
+    }
+}
