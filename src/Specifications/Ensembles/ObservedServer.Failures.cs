@@ -2,20 +2,36 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>The properties of the count of failures, by which a server ranks itself below other candidates.</summary>
-[Rule("ZAB-INV-27")]
+/// <summary>The properties by which a server that keeps failing gives way to other candidates.</summary>
+[Rule("ZAB-INV-27"), Rule("ZAB-INV-28")]
 internal sealed partial class ObservedServer
 {
     private static readonly Requirement
         Blameless = new("ZAB-INV-27", "a server ranks itself lower only after a failure of its own, and by one step"),
         Sinks = new("ZAB-INV-27", "a leader that fails twice within initLimit, or keeps crashing, ranks itself lower"),
-        Forgiven = new("ZAB-INV-27", "a server forgets its failures after initLimit in one role, and no earlier");
+        Forgiven = new("ZAB-INV-27", "a server forgets its failures after initLimit in one role, and no earlier"),
+        GivesWay = new("ZAB-INV-28", "a new leader whose links keep breaking steps down, even if each opens again");
+
+    /// <summary>The peers whose links have broken since the server began to lead or follow.</summary>
+    private ImmutableHashSet<NodeId> _lostInTerm = [];
 
     /// <summary>Whether the server has stepped down, although it had no need to catch up, and hadn't lost its voters to
     /// another candidate before it chose an epoch.</summary>
     private bool HasFailedAsLeader => HasLeft && Last.Before.Leader == Self
         && !Last.Step.Effects.Any(effect => effect is Persist { Write: EnterEpoch })
         && Last is not { Input: Received { Message: Notification }, Before.Epoch: 0 };
+
+    private void CheckLostLinks(Input input)
+    {
+        if (HasJoined) _lostInTerm = [];
+        if (HasJoined || State.Leader != Self || Service.Serves) return;
+        if (((input as Disconnected)?.Peer ?? (input as Connected)?.Peer) is not { } peer) return;
+        if (!Last.Before.Connected.Contains(peer)) return;
+
+        _lostInTerm = _lostInTerm.Add(peer);
+        var steady = Links.Count(one => one.Value.IsMember && (one.Value.HasEntered || !_lostInTerm.Contains(one.Key)));
+        Require(GivesWay, 2 * (1 + steady) > setup.Members.Count);
+    }
 
     private void CheckFailures()
     {

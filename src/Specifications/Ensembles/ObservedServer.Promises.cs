@@ -175,10 +175,13 @@ internal sealed partial class ObservedServer
         || Service.Applied < Log.Last && IsOnQuorum(Log.Entries[Log.IndexAfter(Service.Applied)].Zxid,
             Links.Values.Where(link => link.IsMember).Select(link => link.Acked));
 
-    /// <summary>Returns whether discovery goes on, although the last voter of a quorum has answered NEWEPOCH.</summary>
+    /// <summary>Returns whether discovery goes on, although all its voters have answered NEWEPOCH, or a quorum has and
+    /// the others can't save the epoch. A leader with failures may wait for their histories.</summary>
     private bool WaitsInVain() => Last is { Input: Received { Message: AckEpoch }, Step.Ignored: null }
         && ToSource is null && Written.CurrentEpoch < State.Epoch && IsQuorumWith(link => link.Votes)
-        && Links.Values.All(link => !link.Votes || link.Report is not null);
+        && Links.Values.Count(link => link.Votes && link.Report is null) is var awaited
+        && (awaited == 0 || State.Failures == 0 && IsQuorumWith(link => link.Votes && link.Report is not null)
+            && 2 * (1 + _promised.Count + awaited) <= setup.Members.Count);
 
     private bool IsOnDisk(Zxid zxid) => zxid <= Disk.History.Last && zxid <= Log.Last;
 

@@ -91,6 +91,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         Require(Obeys, isStale || HasLeft || HasObeyed(input));
         if (HasLeft) (_promised, _acked) = ([], []);
         CheckFailures();
+        CheckLostLinks(input);
         CheckElection();
         CheckDebts();
         Broken ??= Requirement.FirstBroken(NodeState.Invariants, State, this)
