@@ -28,7 +28,7 @@ public sealed class CompactionPasses
             var batch = LogCompactionTests.Keyed(0, Compression.None, ($"{key}", "v"));
             await broker.Partitions.Produce(ReplicationTests.Request(T0, -1, batch), default);
         }
-        await Until(() => broker.ReadInLoop(T0, _ => broker.LogOf(T0).RecoveryPoint == 7));
+        await Until(() => broker.LogOf(T0).RecoveryPoint == 7);
 
         clock.Advance(1000);
 
