@@ -21,7 +21,7 @@ internal sealed class PartitionTimers
     private long? _timeoutAlarmMs;
     private long _nextRetriesMs;
     private long? _compactionPauseMs;       // null during a round of compactions
-    private bool _hasUnfinishedCompaction;  // in this round
+    private (bool IsUnfinished, bool IsDiskFull) _compactions;      // whether that holds for any in this round
     private int _producerExpiryPeriodMs;
 
     public PartitionTimers(HostedPartitions host, MessageQueue<Work> inbox)
@@ -183,14 +183,15 @@ internal sealed class PartitionTimers
             Compaction = compaction;
             _host.WhenDone(compaction, () =>
             {
-                _hasUnfinishedCompaction |= compaction.Result is { IsUnfinished: true };
+                _compactions.IsUnfinished |= compaction.Result is { IsUnfinished: true };
+                _compactions.IsDiskFull |= compaction.Result is { IsDiskFull: true };
                 partition.WhenReady(() => partition.EndCompaction(compaction.Result));
                 Compact(round);
             });
             return;
         }
-        var goesOn = _hasUnfinishedCompaction;
-        _hasUnfinishedCompaction = false;
+        var goesOn = _compactions is { IsUnfinished: true, IsDiskFull: false };
+        _compactions = default;
         if (goesOn) Compact(new(_host.Lookup.All));
         else PauseCompaction();
     }

@@ -227,9 +227,9 @@ internal static class ObeyedKeys
             (s, n) => s with { LogCleanerBackoffMs = Math.Max(n, 1) },
             "How often the broker looks for logs to compact.") with { IsDynamic = true },
         Number("log.cleaner.dedupe.buffer.size", Long(), s => s.LogCleanerDedupeBufferSize,
-            (s, n) => s with { LogCleanerDedupeBufferSize = n },
-            "The memory for a compaction's keys, at 20 bytes each, but at most a quarter of the heap. More keys take "
-            + "more passes.") with { IsDynamic = true },
+            (s, n) => s with { LogCleanerDedupeBufferSize = Math.Max(n, 1 << 20) },
+            "The memory for a compaction's keys, at 24 bytes each. The broker takes at least 1 MiB, and at most a "
+            + "quarter of its heap. More keys take more passes.") with { IsDynamic = true },
     ];
 
     private static BrokerKey[] Groups() =>

@@ -7,7 +7,7 @@ namespace Reference.Broker.Storage;
 /// <summary>A new segment file that a compaction writes. It is deleted on disposal, unless <see cref="Keep"/> was
 /// called.</summary>
 /// <remarks>A second file lists the batches, so that they can be indexed later without reading them. In memory, that
-/// list would grow with the log. Only this process reads it, so it is never flushed.</remarks>
+/// list would grow with the log.</remarks>
 internal sealed class CompactionOutput : IDisposable
 {
     private const int EntriesAtOnce = 1024;
@@ -38,6 +38,15 @@ internal sealed class CompactionOutput : IDisposable
             for (var i = 0; i < bytes / Entry.Bytes; i++) yield return entries[i];
     }
 
+    /// <summary>Moves that list into memory.</summary>
+    public static ImmutableArray<(long, long, int, int)> TakeBatchesOf(IDisk disk, string path)
+    {
+        ImmutableArray<(long, long, int, int)> batches =
+            [.. BatchesOf(disk, path).Select(one => (one.LastOffset, one.MaxTimestamp, one.Position, one.Size))];
+        disk.Delete(ListOf(path));
+        return batches;
+    }
+
     /// <summary>Deletes a file and its list, or whichever of them is left.</summary>
     public static void Delete(IDisk disk, string path)
     {
@@ -57,6 +66,7 @@ internal sealed class CompactionOutput : IDisposable
     public string Keep()
     {
         WriteEntries();
+        _list!.Flush();     // Only a flush reports a write that has failed in the background.
         _file.Flush();
         _isKept = true;
         return _path;
@@ -69,7 +79,7 @@ internal sealed class CompactionOutput : IDisposable
         if (!_isKept) Delete(_disk, _path);
     }
 
-    /// <summary>Every release, and Kafka, deletes a file of this name when it starts.</summary>
+    /// <summary>A broker, ours or Kafka's, deletes a file of this name when it starts.</summary>
     private static string ListOf(string path) =>
         path[..^(Segment.LogSuffix + LogCompaction.Suffix).Length] + Segment.TimeIndexSuffix + LogCompaction.Suffix;
 

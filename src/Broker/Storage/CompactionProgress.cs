@@ -7,15 +7,16 @@ using Reference.Replication.Replicas;
 namespace Reference.Broker.Storage;
 
 /// <summary>How far a log has been compacted, and the file that keeps this over a restart.</summary>
-/// <remarks>The file has four lines of numbers: a CRC-32 of the rest, the last two parameters, the passes, and the base
-/// offset and size of each compacted segment. It is never flushed, since losing it only costs work.</remarks>
+/// <remarks>The file has four lines of numbers: a CRC-32 of the rest; the first tombstone, and 1 if unfinished; the
+/// end and the time of each pass; and the base offset and size of each compacted segment. It is never flushed, since
+/// losing it only costs work.</remarks>
 /// <param name="Passes">The compactions that a tombstone may still wait for, and the last one.</param>
 /// <param name="FirstTombstone">The offset of the first tombstone that the last compaction has kept.</param>
 /// <param name="IsUnfinished">Whether the last compaction ended early, because its keys had filled the buffer.</param>
 [Rule("LOG-COMPACT-9")]
 internal sealed record CompactionProgress(ImmutableArray<Compacted> Passes, long FirstTombstone, bool IsUnfinished)
 {
-    /// <summary>Kafka and earlier releases wouldn't keep the file true, so it has a name that they delete.</summary>
+    /// <summary>Kafka and earlier releases wouldn't update the file, so it has a name that they delete.</summary>
     public const string Name = "00000000000000000000" + ProducerSnapshot.Suffix + LogCompaction.Suffix;
 
     public static CompactionProgress None { get; } = new([], long.MaxValue, IsUnfinished: false);

@@ -11,7 +11,7 @@ namespace Reference.Broker.Storage;
 /// <param name="Sources">The segments to replace, in order. The new segment gets the name of the first one.</param>
 /// <param name="Path">The path of the new file, which is on disk completely.</param>
 /// <param name="Batches">The batches of the new file, each with its last offset, largest timestamp, position and
-/// size.</param>
+/// size. Only <see cref="LogCompaction.Run"/> lists them here.</param>
 public sealed record CompactedSegment(ImmutableArray<Segment> Sources, string Path,
     ImmutableArray<(long LastOffset, long MaxTimestamp, int Position, int Size)> Batches);
 
@@ -26,7 +26,7 @@ public sealed class LogCompaction(
     IDisk disk, string folder, LogSettings settings, Action<Segment, int, long, string> report)
 {
     /// <summary>This suffix marks files of compacted segments that aren't part of the log yet. A starting broker
-    /// deletes such files.</summary>
+    /// deletes such files, except for that of <see cref="CompactionProgress"/>.</summary>
     public const string Suffix = ".cleaned";
 
     private readonly Dictionary<long, Queue<long>> _lastOfProducers = [];
@@ -38,13 +38,12 @@ public sealed class LogCompaction(
     /// <summary>The first offset whose key found no room in <see cref="Latest"/>, or null if all did.</summary>
     internal long? FullAt { get; private set; }
 
-    internal OffsetMap Latest { get; init; } = new(OffsetMap.DefaultBytes);
+    internal OffsetMap Latest { get; init; } = new(long.MaxValue);
 
     /// <summary>Decides about the batches of transactions, and knows the producers that haven't expired.</summary>
     internal TransactionCleaning Transactions { get; init; } = TransactionCleaning.None;
 
-    /// <summary>Compacts segments and writes the remaining records to new files. If the dirty records have more than
-    /// six million keys, only the first so many replace older records.</summary>
+    /// <summary>Compacts segments and writes the remaining records to new files, with all keys in memory.</summary>
     /// <param name="segments">The segments to compact, starting with the first segment of the log.</param>
     /// <param name="dirtyFrom">The first offset that hasn't been compacted yet.</param>
     /// <param name="tombstonesBelow">Compaction removes all tombstones below this offset.</param>
@@ -53,25 +52,29 @@ public sealed class LogCompaction(
     /// <exception cref="IOException">A file can't be read or written, perhaps because the log was deleted in the
     /// meantime. There are no new files then.</exception>
     /// <exception cref="ObjectDisposedException">A segment was deleted in the meantime.</exception>
+    /// <exception cref="InvalidOperationException">The dirty records span more than 2³² offsets.</exception>
     public ImmutableArray<CompactedSegment> Run(ImmutableArray<Segment> segments, long dirtyFrom, long tombstonesBelow)
     {
-        var done = RunPass(ref segments, dirtyFrom, tombstonesBelow);
-        return [.. done.Select(one => one with
-        {
-            Batches = [.. CompactionOutput.BatchesOf(disk, one.Path)
-                .Select(batch => (batch.LastOffset, batch.MaxTimestamp, batch.Position, batch.Size))],
-        })];
+        MapKeys(segments, dirtyFrom);
+        if (FullAt is { } offset) throw new InvalidOperationException($"Compact the records below {offset} first.");
+        return [.. RewriteAll(segments, tombstonesBelow)
+            .Select(one => one with { Batches = CompactionOutput.TakeBatchesOf(disk, one.Path) })];
     }
 
-    /// <summary>Does the same, but leaves the lists of batches in their files. It cuts <c>segments</c> after the one in
-    /// which the keys have filled the buffer.</summary>
+    /// <summary>Reads the dirty records' keys until they fill <see cref="Latest"/>. Returns the segments that it has
+    /// begun to read, which are those to rewrite.</summary>
     [Rule("LOG-COMPACT-8")]
-    internal ImmutableArray<CompactedSegment> RunPass(ref ImmutableArray<Segment> segments, long dirtyFrom,
-        long tombstonesBelow)
+    internal ImmutableArray<Segment> MapKeys(ImmutableArray<Segment> segments, long dirtyFrom)
     {
         var count = 0;
         while (count < segments.Length && FullAt is null) BuildOffsetMap(segments[count++], dirtyFrom);
-        segments = segments[..count];
+        return segments[..count];
+    }
+
+    /// <summary>Returns the new files. Their lists of batches stay on disk, in a <see cref="CompactionOutput"/>.
+    /// </summary>
+    internal ImmutableArray<CompactedSegment> RewriteAll(ImmutableArray<Segment> segments, long tombstonesBelow)
+    {
         var done = ImmutableArray.CreateBuilder<CompactedSegment>();
         try
         {

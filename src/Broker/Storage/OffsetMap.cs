@@ -15,7 +15,7 @@ internal sealed class OffsetMap(long maxBytes)
     /// <summary>Kafka's default of <c>log.cleaner.dedupe.buffer.size</c>.</summary>
     public const long DefaultBytes = 128 << 20;
 
-    private const int SlotBytes = 16, Growth = 16, FewSlots = 1024;
+    private const int SlotBytes = 16, Growth = 4, FewSlots = 1024;
     private const double MaxLoad = 0.85;
 
     private readonly SipHash _high = NewHash(), _low = NewHash();

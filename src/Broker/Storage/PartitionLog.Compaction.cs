@@ -5,10 +5,10 @@ namespace Reference.Broker.Storage;
 
 public sealed partial class PartitionLog
 {
-    private CompactionProgress _compacted = CompactionProgress.None;
+    private CompactionProgress _progress = CompactionProgress.None;
 
     /// <summary>The first offset that hasn't been compacted yet.</summary>
-    public long DirtyFrom => _compacted.DirtyFrom;
+    public long DirtyFrom => _progress.DirtyFrom;
 
     /// <summary>Whether a segment before the last one may not be on disk yet.</summary>
     internal bool HasUnflushedSegments => _segments is [.., var closed, _] && RecoveryPoint < closed.NextOffset;
@@ -23,7 +23,7 @@ public sealed partial class PartitionLog
     internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs, Replica? rules = null,
         long bufferBytes = OffsetMap.DefaultBytes)
     {
-        var below = Compaction.TombstonesBelow(_compacted.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
+        var below = Compaction.TombstonesBelow(_progress.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         var count = CountCleanable(Math.Min(upTo, RecoveryPoint), below, nowMs);
         if (count == 0) return null;
         var segments = _segments[..count].ToImmutableArray();
@@ -38,8 +38,8 @@ public sealed partial class PartitionLog
         {
             try
             {
-                var compacted = compaction.RunPass(ref segments, dirtyFrom, below);
-                var end = segments[^1].NextOffset;
+                var mapped = compaction.MapKeys(segments, dirtyFrom);
+                var (compacted, end) = (compaction.RewriteAll(mapped, below), mapped[^1].NextOffset);
                 return (CompactionResult?)new CompactionResult(compacted, compaction.FullAt ?? end, truncations)
                 {
                     RewrittenUpTo = end,
@@ -68,12 +68,13 @@ public sealed partial class PartitionLog
     [Rule("LOG-COMPACT-7"), Rule("LOG-COMPACT-8")]
     private int CountCleanable(long upTo, long tombstonesBelow, long nowMs)
     {
-        var hasExpired = _compacted.FirstTombstone < tombstonesBelow;
-        var isDue = hasExpired || _compacted.IsUnfinished
+        var hasExpired = _progress.FirstTombstone < tombstonesBelow;
+        var isDue = hasExpired || _progress.IsUnfinished
             || _segments.Any(segment => segment.NextOffset > DirtyFrom && IsOverdue(segment, nowMs));
         var settings = isDue ? Settings.Compaction with { MinDirtyRatio = 0 } : Settings.Compaction;
         var count = Compaction.Cleanable(Shapes, DirtyFrom, settings, nowMs, upTo);
-        return count == 0 && hasExpired ? _segments.SkipLast(1).Count(one => one.NextOffset <= DirtyFrom) : count;
+        return count > 0 || !hasExpired || _progress.IsUnfinished ? count
+            : _segments.SkipLast(1).Count(one => one.NextOffset <= DirtyFrom);
     }
 
     /// <summary>Returns whether a segment's first record is older than <c>max.compaction.lag.ms</c>. A record is at
@@ -101,29 +102,32 @@ public sealed partial class PartitionLog
         }
         if (result.Truncations != _truncations) return 0;
         if (!result.Segments.IsEmpty) _producerFiles.StoreAborted(_segments, Transactions);
-        if (isPartial) return before - Size;
-        var below = Compaction.TombstonesBelow(_compacted.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
-        _compacted = new([.. _compacted.Passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)],
-            result.FirstTombstone, result.IsUnfinished);
-        _compacted.Write(_disk, Folder, _segments);
+        var below = Compaction.TombstonesBelow(_progress.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
+        if (!isPartial)
+            _progress = new([.. _progress.Passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)],
+                result.FirstTombstone, result.IsUnfinished);
+        if (_progress != CompactionProgress.None) _progress.Write(_disk, Folder, _segments);
         return before - Size;
     }
 
     [Rule("LOG-COMPACT-9")]
     private void LoadCompactionProgress()
     {
-        _compacted = CompactionProgress.Read(_disk, Folder, _segments) ?? CompactionProgress.None;
-        if (_compacted != CompactionProgress.None) return;
+        _progress = CompactionProgress.Read(_disk, Folder, _segments) ?? CompactionProgress.None;
+        if (_progress != CompactionProgress.None) return;
         _disk.Delete($"{Folder}/{CompactionProgress.Name}");
         _disk.FlushFolder(Folder);
     }
 
-    /// <summary>Makes the whole log dirty. The caller flushes the folder before it removes any record.</summary>
+    /// <summary>Makes the whole log dirty, unless a truncation leaves all compacted segments closed. The caller flushes
+    /// the folder before it removes any record.</summary>
     [Rule("LOG-COMPACT-9")]
-    private void ForgetCompactions()
+    private void ForgetCompactions(long truncation)
     {
-        if (_compacted != CompactionProgress.None) _disk.Delete($"{Folder}/{CompactionProgress.Name}");
-        _compacted = CompactionProgress.None;
+        var firstDirty = _segments.Find(segment => segment.BaseOffset >= DirtyFrom);
+        if (truncation > StartOffset && truncation > firstDirty?.BaseOffset) return;
+        if (_progress != CompactionProgress.None) _disk.Delete($"{Folder}/{CompactionProgress.Name}");
+        _progress = CompactionProgress.None;
     }
 
     /// <summary>Returns whether a new file is useless, although some of its segments remain. They stay dirty.
@@ -172,6 +176,8 @@ public sealed partial class PartitionLog
         foreach (var (lastOffset, maxTimestamp, position, size) in CompactionOutput.BatchesOf(_disk, compacted.Path))
             segment.IndexBatch(lastOffset, maxTimestamp, position, size, Settings.IndexIntervalBytes);
         segment.EndGathering();
+        if (segment.Size != segment.Log.Length)
+            throw new IOException($"{segment.FullPath}: the disk has lost the list of its batches. A start mends that");
         segment.Seal();
         segment.EndIndexing();
         _segments.RemoveRange(at, compacted.Sources.Length);

@@ -154,7 +154,7 @@ public sealed partial class PartitionLog : IDisposable
             var end = offset <= StartOffset || BatchStartAt(offset) == offset ? offset : kept;
             LowerLedger(kept);
             _truncations++;
-            ForgetCompactions();
+            ForgetCompactions(offset);
             _cursors.Clear();
             _producerFiles.DropSnapshots(other => other > offset);
             _disk.FlushFolder(Folder);      // Not even a snapshot that was dropped earlier may come back.
@@ -183,7 +183,7 @@ public sealed partial class PartitionLog : IDisposable
         Settle();
         LowerLedger(0);      // A crash in this method can leave any number of the old segments, or none.
         _truncations++;
-        ForgetCompactions();
+        ForgetCompactions(truncation: 0);
         _cursors.Clear();
         _producerFiles.DropSnapshots(_ => true);
         _disk.FlushFolder(Folder);

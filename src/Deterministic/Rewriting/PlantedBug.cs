@@ -63,7 +63,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         LeftOut("forgotten-abort", "An aborted transaction isn't written to its segment's index.",
             "Broker.Storage.PartitionLog", "NoteMarker", "AppendAborted"),
         LeftOut("unflushed-compaction", "A compacted file replaces its segments before it is on disk.",
-            "Broker.Storage.LogCompaction", "Keep", "Flush"),
+            "Broker.Storage.CompactionOutput", "Keep", "Flush"),
         LeftOut("unlowered-ledger", "Retention deletes segments that the ledger still expects.",
             "Broker.Storage.PartitionLog", "RaiseStart", "LowerLedger"),
         LeftOut("early-end", "A read takes a batch whose last offset is damaged for the end of the log.",

@@ -275,7 +275,7 @@ internal sealed class Server
                 LogRetentionCheckIntervalMs = 10_000,
                 TransactionTimeoutCheckIntervalMs = 1000,
                 LogCleanerBackoffMs = 5000,
-                LogCleanerDedupeBufferSize = 200 * Id,      // ten keys for each, so that compactions need passes
+                LogCleanerDedupeBufferSize = 200 * Id,      // a few dozen keys at most, so that passes end early
                 LogSegmentDeleteDelayMs = 2000,
             };
         if (_run.Plan.Mix is { HasRacks: true })

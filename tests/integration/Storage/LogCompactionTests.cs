@@ -225,11 +225,41 @@ public class LogCompactionTests : LogOnDisk
         {
             Fill(log, Rounds(10, 5));
             await Compact(log);
-            if (what == "truncation") log.TruncateTo(log.EndOffset - 2);
+            if (what == "truncation") log.TruncateTo(log.DirtyFrom);
             else File.AppendAllText(FullPath($"t-0/{CompactionProgress.Name}"), "x");
         }
         using var again = Open(Compacting);
         Assert.Equal(0, again.DirtyFrom);
+    }
+
+    [Fact, Trait("Rule", "LOG-COMPACT-9")]
+    public async Task A_truncation_of_dirty_records_keeps_the_progress_of_compaction()
+    {
+        long dirtyFrom;
+        using (var log = Open(Compacting))
+        {
+            Fill(log, Rounds(10, 5));
+            await Compact(log);
+            dirtyFrom = log.DirtyFrom;
+            Fill(log, Rounds(1, 4));
+            log.TruncateTo(log.EndOffset - 2);
+        }
+        using var again = Open(Compacting);
+        Assert.Equal((true, dirtyFrom), (dirtyFrom > 0, again.DirtyFrom));
+    }
+
+    [Fact, Trait("Rule", "LOG-COMPACT-2")]
+    public void The_public_LogCompaction_lists_the_batches_of_its_files_and_leaves_no_other_file()
+    {
+        Disk.CreateFolder("t-0");
+        using var segment = Segment.Create(Disk, "t-0", baseOffset: 0);
+        segment.Append([.. Keyed(0, Compression.None, ("k", "old")), .. Keyed(1, Compression.None, ("k", "new"))], 100);
+
+        var compaction = new LogCompaction(Disk, "t-0", Compacting, (_, _, _, why) => Assert.Fail(why));
+        var compacted = Assert.Single(compaction.Run([segment], dirtyFrom: 0, tombstonesBelow: 0));
+
+        Assert.Equal((1, 1001, 0, segment.Size / 2), Assert.Single(compacted.Batches));
+        Assert.Single(Disk.List("t-0"), name => name.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal));
     }
 
     [Fact, Trait("Rule", "LOG-COMPACT-5")]
@@ -277,7 +307,7 @@ public class LogCompactionTests : LogOnDisk
         var copies = 0;
         var disk = new FaultyDisk(Disk)
         {
-            HasNoRoom = path => path.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal) && ++copies > 1,
+            HasNoRoom = path => path.EndsWith(".log.cleaned", StringComparison.Ordinal) && ++copies > 1,
         };
         using var log = PartitionLog.Open(disk, Clock, "t-0", Compacting, stoppedCleanly: true, 0, 0, Logged);
         Fill(log, Enumerable.Range(0, 200).SelectMany(i => new[] { ($"key {i}", (string?)"value"), ("same", "x") }));

@@ -6,12 +6,12 @@ namespace Reference.Integration.Storage;
 public sealed class OffsetMapTests
 {
     [Fact]
-    public void The_map_takes_a_key_for_each_20_bytes_and_then_only_keys_that_it_has()
+    public void The_map_takes_a_key_for_each_24_bytes_and_then_only_keys_that_it_has()
     {
         var (map, keys) = (new OffsetMap(2_000_000), 0);
         while (map.TryPut(BitConverter.GetBytes(keys), 10 + keys)) keys++;
 
-        Assert.InRange(keys, 99_990, 100_000);
+        Assert.InRange(keys, 2_000_000 / 24, 2_000_000 / 23);
         for (var key = 0; key < keys; key++) Assert.Equal(10 + key, map.LatestOf(BitConverter.GetBytes(key)));
         Assert.Equal(-1, map.LatestOf(BitConverter.GetBytes(keys)));
         Assert.True(map.TryPut(BitConverter.GetBytes(0), 200_000));
