@@ -149,7 +149,10 @@ public class BadBatches
         using var __ = leader;
         var batch = Batches.Of(0, -1, -1, -1, 1, Compression.None, Batches.Record(0, 0, null, [1]));
         for (var i = 0; i < 3; i++) Assert.Equal(i, (await Produce(leader, batch)).BaseOffset);
+        await all.StopAsync(1, cleanly: true);      // A running broker remembers the time.
         File.SetLastWriteTimeUtc(Path.Combine(all.FolderOf(1), FirstSegment), DateTime.UtcNow.AddHours(-1));
+        all.Start(1);
+        await all.SetLeader(T0, leader: 1, epoch: 1, isr: [1], replicas: [1]);
         await BrokersOnLoopback.Until(() => all.Brokers[1].LogOf(T0).StartOffset == 3);
     }
 
