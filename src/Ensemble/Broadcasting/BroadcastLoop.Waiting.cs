@@ -72,9 +72,13 @@ internal sealed partial class BroadcastLoop
         if (!s.Durable.HasPast && withPast.Count == 0)
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
+        if (members.Voters.Count == 1 && s.Durable.Founders is null && s.Durable.History.Last == Zxid.Zero)
+            return $"Stop this server, and restore the files snapshot.* and log.* in its folder '{StorageNames.Folder}'"
+                + " from a backup. To begin anew without any data, move that folder aside instead";
         var unlisted = members.Voters.All(Rules.Configured.Has) ? ""
             : ", even if the server.N lines no longer list them, since only a majority can remove a voter";
-        var withData = string.Join(" and ", s.Durable.AcceptedEpoch > 0 ? withPast.Append(self).Order() : withPast);
+        if (s.Durable.AcceptedEpoch > 0) withPast.Add(self);
+        var withData = string.Join(" and ", withPast.Order());
         var blank = _origins.SetItem(self, _origin).Where(o => o.Value is { IsBlank: true }).Select(o => o.Key);
         var leftover = withData != "" && members.HasQuorum(blank)
             ? $". But if the ensemble is meant to be new, move the data folder of server {withData} aside"

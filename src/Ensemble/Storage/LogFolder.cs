@@ -15,12 +15,13 @@ internal static class LogFolder
     /// <summary>Refuses a <c>dataLogDir</c> that doesn't belong to the <c>dataDir</c>. It only reads.</summary>
     /// <exception cref="UserError">The folder is a <c>dataDir</c>, or has another folder's log.</exception>
     [Rule("ZAB-DISK-9")]
-    public static void RefuseStranger(IDisk data, IDisk logs)
+    public static void RefuseStranger(IDisk data, IDisk logs, bool hasPeers)
     {
         if (logs.Exists(StorageNames.Members))
             throw new UserError($"dataLogDir {logs.Root} is the dataDir of a server: configure another folder, or "
                 + "none if the log should be in this server's dataDir");
-        if (LogsIn(logs).Count > 0 && !data.Exists(StorageNames.Members))
+        var isBareBackup = !hasPeers && !logs.Exists(StorageNames.EnsembleId) && !logs.Exists(StorageNames.LogOwner);
+        if (LogsIn(logs).Count > 0 && !data.Exists(StorageNames.Members) && !isBareBackup)
             throw new UserError($"dataLogDir {logs.Root} has a transaction log, but dataDir {data.Root} lacks the "
                 + "files that belong to it: correct one of the two. If the disk of dataDir is lost, move the folder "
                 + $"{Path.Combine(logs.Root, StorageNames.Folder)} away, and this server copies all from its leader");

@@ -35,38 +35,41 @@ public static class Recovery
         : recovered with { Snapshot = SnapshotFile.Read(disk, recovered.Durable.History.Base), SnapshotParts = null };
 
     /// <summary>Recovers the state, and leaves the snapshot on disk.</summary>
+    /// <exception cref="UserError">A server that has no peers finds a gap in its history.</exception>
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
-    internal static Recovered Run(IDisk disk, ILogger log, bool isObserver)
+    internal static Recovered Run(IDisk disk, ILogger log, bool isObserver, bool hasPeers = true)
     {
         disk.FlushFolder(StorageNames.Folder);      // A killed process may have left names in the cache.
         foreach (var path in PathsIn(disk).Where(StorageNames.IsTemporary)) disk.Delete(path);
         try
         {
-            return Read(disk, log, isObserver);
+            return Read(disk, log, isObserver, hasPeers);
         }
         catch (MissingDataException e)
         {
+            if (!hasPeers && LoneServer.TryAcceptLoss(disk, e.Message, log)) return Read(disk, log, false, hasPeers);
             var suffix = SetAside(disk);
             log.LogError("data is missing in {Folder}: {What}. This server has no vote until it has copied everything "
                 + "from its leader. The remaining files were renamed to *{Suffix}",
                 disk.Root, e.Message, suffix);
-            return Read(disk, log, isObserver);
+            return Read(disk, log, isObserver, hasPeers);
         }
     }
 
-    private static Recovered Read(IDisk disk, ILogger log, bool isObserver)
+    private static Recovered Read(IDisk disk, ILogger log, bool isObserver, bool hasPeers)
     {
-        var snapshots = Zxids(disk, "snapshot.");
-        var baseZxid = snapshots.Count == 0 ? Zxid.Zero : snapshots[^1];
-        var snapshotBytes = snapshots.Count == 0 ? 0 : SnapshotFile.Check(disk, baseZxid);
         var accepted = EpochFile.Read(disk, StorageNames.AcceptedEpoch);
         var current = EpochFile.Read(disk, StorageNames.CurrentEpoch);
         if (accepted is { Epoch: > 0, HasVote: true } && Zxids(disk, "log.").Count == 0)
             throw new MissingDataException("there is no log");
-        var (history, last) = ReadLog(disk, baseZxid, snapshots, log);
-        var changes = history.Entries.Select(entry => entry.Txn.Members)
-            .Prepend(snapshots.Count == 0 ? null : SnapshotFile.MembersOf(disk, baseZxid));
-        history = history with { Configurations = [.. changes.OfType<MemberConfig>()] };
+        var (history, last, snapshotBytes) = ReadHistory(disk, LogEnd.Read(disk) ?? default, log);
+        var hasOwnEpochs = accepted is (var promised, HasVote: true)
+            && current?.Epoch >= history.Last.Epoch && current?.Epoch <= promised;
+        if (!hasPeers && history.Last > Zxid.Zero && !hasOwnEpochs)
+        {
+            last.Dispose();
+            throw new MissingDataException("the files acceptedEpoch and currentEpoch of this log aren't there");
+        }
         if (history.Members is { } changed && FoundersFile.Read(disk) is null)
             FoundersFile.Write(disk, changed.Founders);     // A snapshot can be ahead of the log.
         var durable = DurableOf(disk, accepted, current?.Epoch, history) with { Founders = FoundersFile.Read(disk) };
@@ -79,9 +82,25 @@ public static class Recovery
                 disk.Root);
         log.LogInformation("recovered: accepted epoch {Accepted}, current epoch {Current}, history to {Last}, {Count} "
             + "transactions after the snapshot of {Base}",
-            durable.AcceptedEpoch, durable.CurrentEpoch, history.Last, history.Entries.Count, baseZxid);
-        var parts = snapshots.Count == 0 ? null : SnapshotFile.ReadParts(disk, baseZxid);
-        return new(durable, null, last) { SnapshotParts = parts, SnapshotBytes = snapshotBytes };
+            durable.AcceptedEpoch, durable.CurrentEpoch, history.Last, history.Entries.Count, history.Base);
+        var parts = snapshotBytes is null ? null : SnapshotFile.ReadParts(disk, history.Base);
+        return new(durable, null, last) { SnapshotParts = parts, SnapshotBytes = snapshotBytes ?? 0 };
+    }
+
+    /// <summary>Checks the newest snapshot, if there is one, and reads the log after it.</summary>
+    /// <param name="disk">The server's folders.</param>
+    /// <param name="synced">The position that the log must reach.</param>
+    /// <param name="log">Is told of an incomplete write.</param>
+    internal static (History History, LogFile Last, long? SnapshotBytes) ReadHistory(
+        IDisk disk, (long Sequence, long Offset) synced, ILogger log)
+    {
+        var snapshots = Zxids(disk, "snapshot.");
+        var baseZxid = snapshots.Count == 0 ? Zxid.Zero : snapshots[^1];
+        long? snapshotBytes = snapshots.Count == 0 ? null : SnapshotFile.Check(disk, baseZxid);
+        var (history, last) = ReadLog(disk, baseZxid, snapshots, synced, log);
+        var changes = history.Entries.Select(entry => entry.Txn.Members)
+            .Prepend(snapshots.Count == 0 ? null : SnapshotFile.MembersOf(disk, baseZxid));
+        return (history with { Configurations = [.. changes.OfType<MemberConfig>()] }, last, snapshotBytes);
     }
 
     /// <summary>Returns the zxids in the names of all files with a given prefix, in ascending order.</summary>
@@ -116,7 +135,8 @@ public static class Recovery
         return count;
     }
 
-    private static (History, LogFile) ReadLog(IDisk disk, Zxid baseZxid, List<Zxid> snapshots, ILogger log)
+    private static (History, LogFile) ReadLog(
+        IDisk disk, Zxid baseZxid, List<Zxid> snapshots, (long Sequence, long Offset) synced, ILogger log)
     {
         var files = LogFiles(disk);
         if (files.Count == 0)
@@ -131,7 +151,6 @@ public static class Recovery
                 $"the log from {new Zxid(baseZxid.Value + 1)} to {files[0].Name} is missing");
         List<Entry> entries = [];
         var payloads = new PayloadStore();
-        var synced = LogEnd.Read(disk) ?? default;
         LogFile? last = null;
         for (var at = obsolete; at < files.Count; at++)
         {

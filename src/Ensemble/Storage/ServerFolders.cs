@@ -10,7 +10,7 @@ internal sealed class ServerFolders : IDisposable
 {
     private readonly Stack<IDisposable> _held = [];
     private readonly IDisk _data, _logs;
-    private readonly bool _isObserver;
+    private readonly bool _isObserver, _listsPeers;
 
     /// <summary>Founders that aren't stored yet, so that a refused start leaves <c>members</c> as it was.</summary>
     private readonly ImmutableSortedSet<Zab.NodeId>? _founders;
@@ -22,6 +22,7 @@ internal sealed class ServerFolders : IDisposable
         if (settings.CheckInvariants) LoopRule.IsOn = true;
         Disk = _data = _logs = data = Checked(data);
         _isObserver = settings.IsObserver;
+        _listsPeers = settings.Servers.Count + settings.Observers.Count > 1 || settings.EarlierLines.Length > 1;
         try
         {
             ForeignFiles.Refuse(data);
@@ -30,7 +31,7 @@ internal sealed class ServerFolders : IDisposable
             {
                 _logs = Checked(logDisk ?? Hold(new FileDisk(logDir)));
                 ForeignFiles.Refuse(_logs);
-                LogFolder.RefuseStranger(data, _logs);
+                LogFolder.RefuseStranger(data, _logs, _listsPeers);
                 Hold(DataFolder.LockOnly(_logs, "dataLogDir"));
                 Disk = new SplitDisk(data, _logs);
             }
@@ -57,7 +58,8 @@ internal sealed class ServerFolders : IDisposable
     public Recovered Recover(ILogger log)
     {
         var id = IdFile.Read(_data);
-        var recovered = Recovery.Run(Disk, log, _isObserver) with { Id = id };
+        var hasPeers = _listsPeers || _founders is not null || FoundersFile.Read(_data) is not null;
+        var recovered = Recovery.Run(Disk, log, _isObserver, hasPeers) with { Id = id };
         LogFolder.Record(_data, _logs);
         var durable = recovered.Durable with { EarlyCrashes = EarlyCrashesFile.Read(_data) };
         return recovered with { Durable = durable with { Founders = durable.Founders ?? _founders } };
