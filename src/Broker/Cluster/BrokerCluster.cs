@@ -52,6 +52,8 @@ public sealed partial class BrokerCluster : ICluster
         Configs.Changed += _ => Tls.Follow(() => Configs.Broker.Own);
     }
 
+    internal IClock Clock => _clock;
+
     internal BrokerTls Tls { get; }
 
     internal BrokerDialer Dialer { get; }

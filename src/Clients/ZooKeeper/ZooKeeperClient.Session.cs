@@ -23,6 +23,9 @@ public sealed partial class ZooKeeperClient
     private int _nextServer;
     private bool _closing;
 
+    /// <summary>The highest zxid in the responses so far.</summary>
+    internal long LastZxid => Volatile.Read(ref _lastZxid);
+
     private ImmutableArray<(string Host, int Port)> Servers =>
         _settings.OtherServers is { } others ? _servers.AddRange(others()) : _servers;
 

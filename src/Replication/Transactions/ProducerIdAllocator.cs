@@ -14,7 +14,12 @@ internal abstract partial record ProducerIdInput : IFingerprinted;
 internal sealed partial record ProducerIdWanted : ProducerIdInput;
 
 /// <summary>The znode says that all ids up to <paramref name="LastId"/> are reserved.</summary>
-internal sealed partial record ReservationRead(long LastId, int Version) : ProducerIdInput;
+internal sealed partial record ReservationRead(long LastId, int Version) : ProducerIdInput
+{
+    /// <summary>How long ago the znode was written, if the ensemble may have been restored from a backup since.
+    /// Otherwise 0.</summary>
+    public long UnaccountedMs { get; init; }
+}
 
 /// <summary>The ensemble has confirmed a <see cref="WriteReservation"/>.</summary>
 internal sealed partial record ReservationWritten(long FirstId, long LastId) : ProducerIdInput;
@@ -50,10 +55,15 @@ internal class ProducerIdAllocator(int blockSize)
         _ => throw new ArgumentException($"An allocator can't handle the input {input}.", nameof(input)),
     };
 
-    /// <summary>Asks for the next block, on the condition that no other broker has reserved it meanwhile.</summary>
-    [Rule("REPL-IDEM-7")]
-    protected virtual Step OnReservationRead(ProducerIdBlock s, ReservationRead i) =>
-        new(s, [new WriteReservation(i.LastId + 1, i.LastId + blockSize, i.Version)]);
+    /// <summary>Asks for the next block, on the condition that no other broker has reserved it meanwhile. A
+    /// restored ensemble has forgotten its latest reservations, so one block is skipped for each millisecond in which
+    /// such a reservation could have been made.</summary>
+    [Rule("REPL-IDEM-7"), Rule("REPL-IDEM-10")]
+    protected virtual Step OnReservationRead(ProducerIdBlock s, ReservationRead i)
+    {
+        var lastUsed = i.LastId + i.UnaccountedMs * blockSize;
+        return new(s, [new WriteReservation(lastUsed + 1, lastUsed + blockSize, i.Version)]);
+    }
 
     /// <summary>
     /// After a failed or unanswered write, the block may belong to another broker. So this broker uses none of its ids,

@@ -15,7 +15,7 @@ internal sealed partial record ProducerIdWorld : IPlayable<ProducerIdWorld>, ICo
     [
         .. _brokers.Select((broker, at) => new NodePicture($"broker {at + 1}", $"{at + 1}", NodeRole.Follower,
             $"has {Words.Count(broker.Block.End - broker.Block.Next, "id")} left")),
-        new("the ensemble", "E", NodeRole.Store, $"has granted {Words.Count(_lastReserved + 1, "id")}"),
+        new("the ensemble", "E", NodeRole.Store, $"has granted {Words.Count(_znode.LastId + 1, "id")}"),
     ], []);
 
     public string Dump() => string.Join('\n', _brokers.Select((broker, at) => $"broker {at + 1}: {broker}"));
@@ -30,7 +30,7 @@ internal sealed partial record ProducerIdWorld : IPlayable<ProducerIdWorld>, ICo
         StepComparison.Describe(before, move, this, number);
 
     public Verdict? Explain() => Broken is null ? null : new("A producer gets no id of its own.",
-        new($"The ensemble has granted {Words.Count(_lastReserved + 1, "id")}.", Node: Ensemble),
+        new($"The ensemble has granted {Words.Count(_znode.LastId + 1, "id")}.", Node: Ensemble),
         new(Broken.Invariant == IdsAreUnique.Rule ? "Yet two producers get the same one."
             : "Yet a broker neither gives out one of its own, nor asks for the next block."));
 
@@ -39,6 +39,7 @@ internal sealed partial record ProducerIdWorld : IPlayable<ProducerIdWorld>, ICo
         Ask => "is asked for an id",
         Serve => _brokers[move.Owner].Request is WriteReservation ? "claims a block" : "reads the last block",
         LoseResponse => move.Detail == 1 ? "misses the response" : "loses its request",
+        Restore => "restarts with the whole cluster, from an older backup",
         _ => "restarts",
     }, kind: move.Kind < LoseResponse ? ChoiceKind.Act : ChoiceKind.OtherFault);
 

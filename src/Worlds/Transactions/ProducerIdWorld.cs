@@ -5,10 +5,11 @@ using Reference.Replication.Transactions;
 namespace Reference.Worlds.Transactions;
 
 /// <summary>Simulates brokers that give out producer ids, and the znode in which they reserve them. A write's response
-/// may be lost, whether or not the write has succeeded, and a broker may restart.</summary>
+/// may be lost, whether or not the write has succeeded, a broker may restart, and the cluster may be stopped and
+/// restored from a backup that lacks the latest reservation. Each reservation takes a millisecond.</summary>
 internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
 {
-    private const int Ask = 0, Serve = 1, LoseResponse = 2, Restart = 3;
+    private const int Ask = 0, Serve = 1, LoseResponse = 2, Restart = 3, Restore = 4;
     private const int Brokers = 2, Ids = 6, BlockSize = 2, FaultLimit = 2;
     private const ulong Given = 1, Overtaken = 2;
 
@@ -22,17 +23,18 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
     private ProducerIdAllocator _allocator;
     private ImmutableArray<Broker> _brokers = [.. new Broker[Brokers]];
     private ImmutableSortedSet<long> _given = [];
-    private long _lastReserved = -1;
-    private int _version, _faults;
+    private Znode _znode = new(-1, 0, 0), _backup = new(-1, 0, 0);
+    private bool _isRestored;
+    private int _nowMs, _faults;
 
     public ProducerIdWorld(Rules rules) => _allocator = rules.New<ProducerIdAllocator>(BlockSize);
 
-    public static IReadOnlyList<string> Kinds { get; } = ["ask", "serve", "!lose a response", "!restart"];
+    public static IReadOnlyList<string> Kinds { get; } = ["ask", "serve", "!lose a response", "!restart", "!restore"];
 
     public static IReadOnlyList<string> Goals { get; } = ["an id is given", "another broker reserves first"];
 
     public static string About => $"producer ids: {Brokers} brokers give out {Ids} ids from blocks of "
-        + $"{BlockSize}, {FaultLimit} restarts or lost responses";
+        + $"{BlockSize}, {FaultLimit} restarts, restores or lost responses";
 
     [NotInFingerprint("a run ends when an invariant is broken")]
     public Broken? Broken { get; private init; }
@@ -45,6 +47,7 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
 
     public void Moves(List<Move> moves)
     {
+        if (_faults < FaultLimit && _znode != _backup) moves.Add(new(Restore, 0));
         foreach (var (at, broker) in _brokers.Index())
         {
             if (broker.Request is not null) moves.Add(new(Serve, at));
@@ -66,13 +69,23 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
         {
             (Ask, _) => Take(at, new ProducerIdWanted()),
             (Restart, _) => faulty with { _brokers = _brokers.SetItem(at, default), Trail = ["restarts"] },
+            (Restore, _) => faulty with
+            {
+                _brokers = [.. new Broker[Brokers]],
+                _znode = _backup,
+                _isRestored = true,
+                Trail = ["the ensemble is restored"],
+            },
             (LoseResponse, WriteReservation w) =>
                 (move.Detail == 1 ? faulty.Writing(w) : faulty).Take(at, new ReservationFailed(w.FirstId, w.LastId)),
-            (_, WriteReservation w) when w.Version == _version =>
+            (_, WriteReservation w) when w.Version == _znode.Version =>
                 Writing(w).Take(at, new ReservationWritten(w.FirstId, w.LastId)),
             (_, WriteReservation w) =>
                 (this with { Reached = Reached | Overtaken }).Take(at, new ReservationFailed(w.FirstId, w.LastId)),
-            _ => Take(at, new ReservationRead(_lastReserved, _version)),
+            _ => Take(at, new ReservationRead(_znode.LastId, _znode.Version)
+            {
+                UnaccountedMs = _isRestored ? _nowMs - _znode.WrittenMs : 0,
+            }),
         };
     }
 
@@ -81,14 +94,21 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
         var f = new Fingerprint(seed);
         f.AddAll(_brokers);
         foreach (var id in _given) f.Add(id);
-        f.Add(_lastReserved);
-        f.Add(_version);
+        f.Add(_znode);
+        f.Add(_backup);
+        f.Add(_isRestored);
+        f.Add(_nowMs);
         f.Add(_faults);
         return f.Value;
     }
 
-    private ProducerIdWorld Writing(WriteReservation write) =>
-        write.Version == _version ? this with { _lastReserved = write.LastId, _version = _version + 1 } : this;
+    private ProducerIdWorld Writing(WriteReservation write) => write.Version != _znode.Version ? this : this with
+    {
+        _znode = new(write.LastId, write.Version + 1, _nowMs + 1),
+        _backup = _znode,
+        _isRestored = false,
+        _nowMs = _nowMs + 1,
+    };
 
     private ProducerIdWorld Take(int at, ProducerIdInput input)
     {
@@ -98,8 +118,8 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
         var isProgress = effect switch
         {
             GiveProducerId give => give.Id == left.Next && left.Next < left.End,
-            WriteReservation w => input == new ReservationRead(w.FirstId - 1, w.Version)
-                && w.LastId + 1 - w.FirstId == BlockSize,
+            WriteReservation w => input is ReservationRead read && w.Version == read.Version
+                && (read.UnaccountedMs > 0 || w.FirstId == read.LastId + 1) && w.LastId + 1 - w.FirstId == BlockSize,
             _ => effect is ReadReservation && input is not ReservationRead && left.Next == left.End,
         };
         var next = this with
@@ -117,6 +137,8 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
                 : next.Broken,
         };
     }
+
+    private readonly partial record struct Znode(long LastId, int Version, int WrittenMs) : IFingerprinted;
 
     /// <param name="Reserved">The ids that the ensemble has granted to the broker, and that no producer has.</param>
     private readonly partial record struct Broker(

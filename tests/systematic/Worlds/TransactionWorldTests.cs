@@ -70,6 +70,7 @@ public sealed class TransactionWorldTests
     {
         AssertClean(Explore(() => new ProducerIdWorld(Rules.Correct)));
         Assert.NotNull(Explore(() => new ProducerIdWorld(Rules.Correct.With(typeof(UsesAnyBlock)))).Violation);
+        Assert.NotNull(Explore(() => new ProducerIdWorld(Rules.Correct.With(typeof(TrustsBackups)))).Violation);
     }
 
     [Fact, Trait("Rule", "GROUP-TOPIC-1"), Trait("Rule", "GROUP-TOPIC-2"), Trait("Tier", "Full")]
@@ -99,6 +100,12 @@ public sealed class TransactionWorldTests
     {
         protected override Step<ProducerIdBlock, ProducerIdEffect> OnReservationFailed(
             ProducerIdBlock s, ReservationFailed i) => Take(s, new ReservationWritten(i.FirstId, i.LastId));
+    }
+
+    private sealed class TrustsBackups(int size) : ProducerIdAllocator(size)
+    {
+        protected override Step<ProducerIdBlock, ProducerIdEffect> OnReservationRead(
+            ProducerIdBlock s, ReservationRead i) => base.OnReservationRead(s, i with { UnaccountedMs = 0 });
     }
 
     private sealed class DoubtsNothing : TopicTracker

@@ -72,11 +72,21 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
         }
     }
 
-    private static async Task<ProducerIdInput> ReadAsync(ZooKeeperClient client)
+    private async Task<ProducerIdInput> ReadAsync(ZooKeeperClient client)
     {
         var (data, stat) = await client.GetDataAsync(Key.Path).ConfigureAwait(false);
-        return new ReservationRead(((ReservedIds)ZnodeJson.Read(Key, data.Memory, stat.Version)).Last, stat.Version);
+        return new ReservationRead(((ReservedIds)ZnodeJson.Read(Key, data.Memory, stat.Version)).Last, stat.Version)
+        {
+            UnaccountedMs = MayBeRestored(stat, client.LastZxid) ? Math.Abs(cluster.Clock.WallMs - stat.MtimeMs) : 0,
+        };
     }
+
+    /// <summary>A restored ensemble elects a leader, whose epoch is the upper half of each zxid. A standalone Apache
+    /// ZooKeeper stays in epoch 0, so there only a new registration of this broker hints at a restore.</summary>
+    [Rule("REPL-IDEM-10")]
+    private bool MayBeRestored(Stat reservation, long lastZxid) => lastZxid >> 32 > 0
+        ? reservation.Mzxid >> 32 < lastZxid >> 32
+        : reservation.Version > 0 && reservation.Mzxid < cluster.SelfEpoch.Value;
 
     /// <summary>
     /// Writes a reservation. If the response is lost, the write is retried, and fails with a version conflict if the
