@@ -219,7 +219,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             Dirs, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
         foreach (var folder in _folders.All) folder.Limits = Storage;
         _partitions = new(settings, _folders, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
-            observers.AfterBatch);
+            observers.AfterBatch, GroupClock);
         foreach (var pool in Dirs.Pools) _partitions.Watch(pool.Failed);
         _groups = new(settings, _partitions, GroupClock ?? clock, logs.CreateLogger("groups"), observers.Groups);
         var controller = ControllerSettingsOf(settings) with { FoldersIgnoreCase = Dirs.IgnoresCase };

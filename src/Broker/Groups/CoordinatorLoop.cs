@@ -17,7 +17,7 @@ internal delegate void BatchReader(
 internal sealed class CoordinatorLoop(BrokerSettings settings, HostedPartitions partitions, IClock clock, ILogger log)
 {
     private readonly EventLoop<Action> _loop = new("the group coordinators", int.MaxValue, run => run(), () => { });
-    private readonly long _wallOffsetMs = clock.WallMs - clock.NowMs;
+    private readonly SteadyClock _clock = new(clock);
 
     /// <summary>Raised on the event loop, as its last item.</summary>
     public event Action? Closed;
@@ -30,7 +30,10 @@ internal sealed class CoordinatorLoop(BrokerSettings settings, HostedPartitions 
     public ILogger Log => log;
 
     /// <inheritdoc cref="GroupHost.NowMs"/>
-    public long NowMs => clock.NowMs + _wallOffsetMs;
+    public long NowMs => _clock.NowMs;
+
+    /// <inheritdoc cref="SteadyClock.BehindMs"/>
+    public long BehindMs => _clock.BehindMs;
 
     public void FollowLeadership() =>
         partitions.WhenLeadershipChanges((id, term, leads) => LeadershipChanged?.Invoke(id, term, leads));

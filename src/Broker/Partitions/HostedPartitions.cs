@@ -46,8 +46,9 @@ public sealed partial class HostedPartitions : IPartitions
     }
 
     internal HostedPartitions(BrokerSettings settings, LogFolders folders, ICluster cluster, IClock clock, ILogger log,
-        ReplicaObservers observers, Action? afterBatch)
+        ReplicaObservers observers, Action? afterBatch, IClock? clientClock = null)
     {
+        Steady = new(clientClock ?? clock);
         (Settings, _folders, Cluster, Clock, _log, _flush) = (settings, folders, cluster, clock, log, afterBatch);
         Replica = new(cluster.Self, settings.ReplicaLagTimeMaxMs);
         Sessions = new(settings.FetchSessionSlots);
@@ -73,6 +74,9 @@ public sealed partial class HostedPartitions : IPartitions
     /// <summary>This task completes when all partitions are closed. It fails if a log is damaged or can't be
     /// written.</summary>
     public Task Completion { get; }
+
+    /// <summary>The clock by which producers expire.</summary>
+    internal SteadyClock Steady { get; }
 
     internal WaitingWork Waiting { get; }
 

@@ -56,9 +56,10 @@ internal sealed class TransactionPartition(
     {
         for (var (first, end) = (0, 0); first < stores.Length; first = end)
         {
-            var batch = new BatchBuilder(InitialBatchBytes);
+            var (batch, behindMs) = (new BatchBuilder(InitialBatchBytes), _loop.BehindMs);
             for (; end < stores.Length && batch.Length < FullBatchBytes; end++)
-                TransactionRecords.Add(batch, stores[end].Record, _loop.NowMs, host.WritesFlexible());
+                TransactionRecords.Add(batch, RecordTimes.Shifted(stores[end].Record, behindMs),
+                    _loop.NowMs + behindMs, host.WritesFlexible());
             Append(batch, stores[first..end]);
         }
         foreach (var (id, value) in stores.Select(store => store.Record))
@@ -100,8 +101,8 @@ internal sealed class TransactionPartition(
     }
 
     private void RunLoad(int epoch) => _loop.Load(_id, epoch,
-        (bytes, unknown, malformed) =>
-            Take(new TransactionsRead(epoch, TransactionRecords.Read(bytes, unknown, malformed))),
+        (bytes, unknown, malformed) => Take(new TransactionsRead(epoch,
+            RecordTimes.Shifted(TransactionRecords.Read(bytes, unknown, malformed), -_loop.BehindMs))),
         () =>
         {
             Take(new LoadFinished(epoch));

@@ -1,3 +1,4 @@
+using Reference.Broker.Groups;
 using Reference.Checking;
 using Reference.Hosting;
 using Reference.Replication.Groups;
@@ -22,6 +23,17 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
     public IStepObserver<TransactionsState, TransactionInput, TransactionEffect> OfTransactions(int partition) =>
         _transactions.GetValueOrDefault(partition) ?? (_transactions[partition] = new(report));
 
+    /// <summary>Erases the times in a value, since each coordinator has them by its own clock.</summary>
+    internal static IFingerprinted? Timeless(IFingerprinted? value) => value switch
+    {
+        GroupRecord record => (IFingerprinted)RecordTimes.Shifted(record, long.MinValue),
+        TransactionRecord record => RecordTimes.Shifted(record, long.MinValue),
+        CommittedOffset offset => RecordTimes.Shifted(offset, long.MinValue),
+        ConsumerValue part => RecordTimes.Shifted(part, long.MinValue),
+        Transaction transaction => RecordTimes.Shifted(transaction, long.MinValue),
+        _ => value,
+    };
+
     private sealed class TransactionLog(Action<Broken> report)
         : IStepObserver<TransactionsState, TransactionInput, TransactionEffect>
     {
@@ -37,7 +49,8 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
                 confirmed.IsPromised = true;
             foreach (var (epoch, (id, value), isAwaited) in step.Effects.OfType<Store>())
             {
-                var write = _promises.Begin(epoch, $"the transaction of {id}", value, state => state.Of(id).Stored);
+                var write = _promises.Begin(epoch, $"the transaction of {id}", Timeless(value),
+                    state => Timeless(state.Of(id).Stored));
                 if (isAwaited) _awaited[(epoch, id)] = write;
             }
         }
@@ -108,8 +121,8 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
             };
 
             GroupWrite Of(string what, IFingerprinted? value, Func<Group, IFingerprinted?> read) =>
-                _promises.Begin(epoch, $"{what} of group {record.Group}", value,
-                    state => state.Groups.TryGetValue(record.Group, out var group) ? read(group) : null);
+                _promises.Begin(epoch, $"{what} of group {record.Group}", Timeless(value),
+                    state => state.Groups.TryGetValue(record.Group, out var group) ? Timeless(read(group)) : null);
         }
     }
 

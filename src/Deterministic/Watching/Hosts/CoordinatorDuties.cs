@@ -16,8 +16,9 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
         IStepObserver<TransactionsState, TransactionInput, TransactionEffect>
 {
     private const string Result = "the result of the append";
+    private const int SameMomentMs = 10_000;
 
-    private readonly Dictionary<object, (IFingerprinted[] Records, long From)> _appends = [];
+    private readonly Dictionary<object, (IFingerprinted[] Records, long From, long WallMs)> _appends = [];
 
     /// <summary>How far the coordinator's time is ahead of the machine's. Its inputs show that.</summary>
     private long _aheadMs;
@@ -100,7 +101,7 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
     private void Begin(object append, IFingerprinted[] records)
     {
         if (replica()?.State is not { Lead: not null } leader) return;
-        _appends[append] = (records, leader.Log.End);
+        _appends[append] = (records, leader.Log.End, host.Clock.WallMs);
         host.DiskWork.Renew(Result, append, appendMs);
     }
 
@@ -114,13 +115,20 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
 
         // A failover must find all of an append or nothing, so its records share a batch.
         var stored = batches.ConvertAll(batch => read(batch).Cast<IFingerprinted>().ToArray());
-        if (!stored.Exists(batch => HashesOf(batch).AsSpan().IndexOf(HashesOf(asked.Records)) >= 0))
+        var found = stored.FindAll(batch => HashesOf(batch).AsSpan().IndexOf(HashesOf(asked.Records)) >= 0);
+        if (found.Count > 0 && !found.Exists(batch => batch.All(record => IsDated(record, asked.WallMs))))
+            host.Report(HostProperties.StoredIsWhatWasAsked,
+                $"a coordinator has stored {Describe(found[0])} when the machine's clock showed {asked.WallMs}");
+        if (found.Count == 0)
             host.Report(HostProperties.StoredIsWhatWasAsked, $"a coordinator was told that {Describe(asked.Records)} "
                 + $"is committed, but its log has {Describe(stored.SelectMany(batch => batch))}");
     }
 
-    private static ulong[] HashesOf(IFingerprinted[] records) =>
-        Array.ConvertAll(records, record => Fingerprint.Of(record));
+    private static bool IsDated(IFingerprinted record, long wallMs) =>
+        record is not OffsetRecord { Value: { } offset } || Math.Abs(offset.CommittedMs - wallMs) < SameMomentMs;
+
+    private ulong[] HashesOf(IFingerprinted[] records) => Array.ConvertAll(records,
+        record => Fingerprint.Of(host.Clock.Jumps == 0 ? record : CoordinatorWatch.Timeless(record)!));
 
     private static string Describe(IEnumerable<IFingerprinted> records) => $"[{string.Join(", ", records)}]";
 }
