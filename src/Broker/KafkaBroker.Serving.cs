@@ -45,7 +45,9 @@ public sealed partial class KafkaBroker
                 Features = () => _cluster.Features,
                 Limits = NewConnectionLimits(),
             };
-        (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
+        var ports = BrokerPorts.Open(_server, settings.Listeners);
+        _cluster!.Dialer.Network.Follow(ports);
+        (Endpoints, var advertised) = ports;
         return advertised;
     }
 

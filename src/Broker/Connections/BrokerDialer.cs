@@ -17,6 +17,8 @@ internal sealed class BrokerDialer(
 
     private long _nextReportMs = long.MinValue;
 
+    public OwnAddresses Network { get; } = new(network, clock, log);
+
     /// <summary>The name of the listener by which brokers reach each other.</summary>
     public string Listener => settings.InterBrokerListenerName;
 
@@ -33,7 +35,7 @@ internal sealed class BrokerDialer(
         CancellationToken cancellation, Func<int>? nextCorrelationId = null)
     {
         if (listener != settings.ControlPlaneListenerName) listener = Listener;
-        var secured = tls.Over(network, listener);
+        var secured = tls.Over(Network, listener);
         if (settings.Logins.Own.TryGetValue(listener, out var login)) secured = new SaslNetwork(secured, login, clock);
         try
         {

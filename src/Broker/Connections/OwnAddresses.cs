@@ -1,0 +1,62 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Reference.Hosting;
+
+namespace Reference.Broker.Connections;
+
+/// <summary>A network on which a broker always reaches itself. Its controller and its transaction coordinators connect
+/// to its advertised address, which may work only from outside, like a container's published port.</summary>
+[Rule("CTRL-SEND-6")]
+internal sealed class OwnAddresses(INetwork network, IClock clock, ILogger log) : INetwork
+{
+    private const int PatienceMs = 500;
+
+    private volatile BrokerPorts? _ports;
+    private int _detours;
+
+    public void Follow(BrokerPorts ports) => _ports = ports;
+
+    public IListener Listen(IPEndPoint endpoint) => network.Listen(endpoint);
+
+    public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+        LocalAddressOf(host, port) is { } local
+            ? ConnectToSelfAsync(host, port, local, cancellation)
+            : network.ConnectAsync(host, port, cancellation);
+
+    /// <summary>Returns the listener behind an address that this broker advertises, unless the two are the same.
+    /// </summary>
+    private IPEndPoint? LocalAddressOf(string host, int port)
+    {
+        if (_ports?.Advertised.FirstOrDefault(one => (one.Host, one.Port) == (host, port)) is not { } own) return null;
+        var bound = _ports.Bound[own.Listener];
+        var isAny = bound.Address.Equals(IPAddress.Any) || bound.Address.Equals(IPAddress.IPv6Any);
+        var local = isAny ? new(IPAddress.Loopback, bound.Port) : bound;
+        return ($"{local.Address}", local.Port) == (host, port) ? null : local;
+    }
+
+    private async Task<IConnection> ConnectToSelfAsync(
+        string host, int port, IPEndPoint local, CancellationToken cancellation)
+    {
+        if (_detours == 0 && await TryConnectAsync(host, port, cancellation).ConfigureAwait(false) is { } advertised)
+            return advertised;
+        var direct = await network.ConnectAsync($"{local.Address}", local.Port, cancellation).ConfigureAwait(false);
+        if (Interlocked.Exchange(ref _detours, 1) == 0)
+            log.LogWarning("this broker can't reach its own advertised address {Host}:{Port}, so it uses {Local} for "
+                + "itself. Clients and other brokers need the advertised one", host, port, local);
+        return direct;
+    }
+
+    private async Task<IConnection?> TryConnectAsync(string host, int port, CancellationToken cancellation)
+    {
+        var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var deadline = new Deadline(clock, PatienceMs, giveUp.Cancel);
+        try
+        {
+            return await network.ConnectAsync(host, port, giveUp.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}
