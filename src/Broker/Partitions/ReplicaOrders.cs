@@ -24,19 +24,25 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
     /// snapshot after each change, and any thread can read it.</summary>
     public ImmutableDictionary<PartitionId, LogSettings> PublishedSettings => Volatile.Read(ref _publishedSettings);
 
-    public ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request)
+    public async ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request)
     {
-        var errands = NewErrands();
+        var (errands, logs) = (NewErrands(), new List<ReportedLog>());
         var givenIn = request.BrokerEpoch < 0 ? cluster.RoleEpoch : new(request.BrokerEpoch);
         var results =
             from topic in request.Topics
             from order in topic.Partitions
             let id = new PartitionId(topic.Name, order.Index)
             select errands.Add(id, new PartitionError { Topic = topic.Name, Index = order.Index },
-                result => result.Error = ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn),
+                result =>
+                {
+                    result.Error = ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn);
+                    if (result.Error == ErrorCode.None && order is { Leader: < 0, Isr: [] }) ReportLog(id, logs);
+                },
                 needsAllFolders: () => host.Find(id) is not { } old
                     || host.Replica.IsOfEarlierTopic(old.TopicId, topic.TopicId.ToTopicUuid(), order.IsNew));
-        return new(errands.RunAsync(new LeaderAndIsrResponse { Partitions = [.. results] }));
+        var response = new LeaderAndIsrResponse { Partitions = [.. results] };
+        response.Logs = [.. await errands.RunAsync(logs).ConfigureAwait(false)];
+        return response;
     }
 
     public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request)
@@ -170,6 +176,25 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             order.ControllerEpoch, order.ZkVersion);
         return (ErrorCode)partition.TakeOrder(
             new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
+    }
+
+    /// <summary>Says which records a replica has, so that the controller can elect the best one.</summary>
+    [Rule("CTRL-DISK-2")]
+    private void ReportLog(PartitionId id, List<ReportedLog> logs)
+    {
+        var partition = host.Find(id)!;
+        var log = partition.State.Log;
+        logs.Add(new()
+        {
+            Topic = id.Topic,
+            Index = id.Partition,
+            Start = log.Start,
+            End = log.End,
+            LostBelow = partition.State.IsIncomplete ? partition.Log.LostBelow : 0,
+            IsIncomplete = partition.State.IsIncomplete,
+            Epochs = [.. log.Epochs.Entries.Select(entry =>
+                new ReportedEpoch { Epoch = entry.Epoch.Value, StartOffset = entry.StartOffset })],
+        });
     }
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace Reference.Broker.Storage;
 public sealed partial class LogFolder
 {
     private const string RecopyText =
-        "The broker copies these logs from other replicas before it joins the ISR or leads";
+        "The broker copies these logs from other replicas before it joins the ISR or leads, unless none is intact";
     private const int MaxListed = 5;
 
     /// <summary>Opens the directory's ledger and checkpoints. <see cref="OpenLogs"/> and

@@ -71,6 +71,10 @@ public sealed partial class PartitionLog
             TopicId = PartitionMetadata.Read(disk, folder, log),
             _producerFiles = new(disk, folder, names, log),
         };
+        if (lacksSegments || hasLostData || entry?.End == LogLedger.Unknown)
+            opened.LostBelow = BeforeGaps(segments).LastOrDefault() is { } gap
+                ? segments[segments.IndexOf(gap) + 1].BaseOffset
+                : lacksSegments ? opened.StartOffset : 0;
         opened._highWatermark = Math.Clamp(highWatermark, opened.StartOffset, opened.EndOffset);
         opened.LoadProducers(Math.Min(opened._highWatermark, indexedUpTo));
         // This broker stores an epoch before its first batch, so in its own log a batch that knows better is damaged.

@@ -71,6 +71,10 @@ public sealed partial class PartitionLog : IDisposable
     /// lists.</summary>
     public bool LacksSegments { get; private init; }
 
+    /// <summary>The offset below which the broker may have missed records at startup, or 0 if it could miss them only
+    /// at the log's end.</summary>
+    internal long LostBelow { get; private set; }
+
     /// <summary>Removes incomplete batches from the ends of log files.</summary>
     /// <remarks>Until this method is called, each start of the broker finds the same damage.</remarks>
     public void CutTails()

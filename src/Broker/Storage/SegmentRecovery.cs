@@ -11,7 +11,7 @@ public static class SegmentRecovery
     private const string Remedy =
         "Stop the broker, move the folder of this partition out of log.dirs, and start the broker again. It then "
             + "copies the partition from the other replicas. If there are none, cut the file at that offset instead, "
-            + "which gives up its later records, and set unclean.leader.election.enable=true for the topic.";
+            + "which gives up the file's later records.";
 
     /// <summary>Checks a segment whose records are known to be on disk. If the indexes are undamaged, this method
     /// verifies only the last batches.</summary>

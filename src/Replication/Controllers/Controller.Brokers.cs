@@ -61,6 +61,7 @@ public partial class Controller
         {
             Suspects = view.Suspects.Remove(id),
             Lost = view.Lost.Remove(id),
+            Extents = view.Extents.Remove(id),
             NeedsNewEpoch = view.NeedsNewEpoch || view.State?.Leader == id,
         });
         return Done(QueueBrokerList(concerned), new DisconnectBroker(id));

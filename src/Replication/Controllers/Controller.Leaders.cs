@@ -48,9 +48,7 @@ public partial class Controller
         }
 
         var next = RecheckMoves(s) with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };
-        var reports = changes
-            .Where(c => HasNoCandidate(c.State))
-            .Select(c => new ReportNoCandidate(c.Partition, s.Partitions[c.Partition].Replicas));
+        var reports = changes.Select(c => DamageReport(s.Partitions[c.Partition], c)).OfType<Effect>();
         return WriteStates(Done(next, [.. reports]), changes);
     }
 
@@ -122,8 +120,7 @@ public partial class Controller
         };
     }
 
-    /// <summary>Returns whether a partition needs an operator's help, because no leader could be elected even if all
-    /// replicas were running.</summary>
+    /// <summary>Returns whether no replica of a partition is known to have all that it has acknowledged.</summary>
     private static bool HasNoCandidate(PartitionState state) =>
         state.Leader == BrokerId.None && state.Isr.IsEmpty && state.Elr.IsEmpty && state.LastKnown.IsEmpty;
 
@@ -160,9 +157,8 @@ public partial class Controller
     /// have lost records come last.</summary>
     /// <remarks>Among equally good replicas, the first in the assignment wins. Within the ISR and within the ELR,
     /// brokers that are about to stop come last. A replica in <paramref name="lastKnown"/> can lead only if the ISR and
-    /// the ELR are empty. With <c>unclean.leader.election.enable</c>, however, any live replica may lead. A replica
-    /// with a damaged log ranks last only in the controller's first decision after the damage is reported. A later
-    /// unclean election can choose a replica whose log was emptied.</remarks>
+    /// the ELR are empty. With <c>unclean.leader.election.enable</c>, however, any live replica may lead. If no
+    /// candidate is left at all, the replicas' logs decide (CTRL-DISK-2).</remarks>
     [Rule("CTRL-LEAD-4")]
     protected virtual BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr,
         BrokerSet elr, BrokerSet lastKnown)
@@ -184,8 +180,10 @@ public partial class Controller
         var clean = First(live, isr) ?? First(staying, sure) ?? First(live, sure)
             ?? (isr.IsEmpty && sure.IsEmpty ? First(live, elr.IsEmpty ? lastKnown : elr) : null);
         if (clean is { } leader) return leader;
-        if (live.IsEmpty || !(view.WantsUnclean || AllowsUnclean(s, id.Topic))) return BrokerId.None;
-        return lastResort ?? (live.RemoveAll(view.Lost.Contains) is [var other, ..] ? other : live[0]);
+        if (live.IsEmpty) return BrokerId.None;
+        if (!view.WantsUnclean && !AllowsUnclean(s, id.Topic)) return WithAllThatIsLeft(view, live) ?? BrokerId.None;
+        return lastResort ?? BestLog(view, live)
+            ?? (live.RemoveAll(view.Lost.Contains) is [var other, ..] ? other : live[0]);
     }
 
     private static BrokerId? First(ImmutableArray<BrokerId> replicas, BrokerSet among)
@@ -255,7 +253,8 @@ public partial class Controller
         m.Changes.Aggregate(Done(s), (step, change) => step.Then(s =>
         {
             if (!s.Partitions.TryGetValue(change.Partition, out var view)) return Done(s);
-            var written = view with { State = change.State, IsWriting = false };
+            var extents = HasNoCandidate(change.State) ? view.Extents : view.Extents.Clear();
+            var written = view with { State = change.State, IsWriting = false, Extents = extents };
             var next = s with { Partitions = s.Partitions.SetItem(change.Partition, written) };
             if (change.State.LeaderEpoch != view.State?.LeaderEpoch) return Done(Announce(next, change.Partition));
 
@@ -327,6 +326,7 @@ public partial class Controller
         return (view.State is null && state is not null ? MarkSuspects(s, id, view) : view) with
         {
             State = state,
+            Extents = state == view.State ? view.Extents : view.Extents.Clear(),
             IsLoaded = true,
             Mzxid = s.Phase == ControllerPhase.Loading ? node?.Mzxid ?? 0 : 0,
         };

@@ -100,6 +100,14 @@ public sealed partial record ReportNoCandidate(PartitionId Partition, ImmutableA
     public override string ToString() => $"every replica of {Partition} may lack acknowledged records";
 }
 
+/// <summary>Makes the broker log an error: no replica of a partition is intact, so one leads with what it has.
+/// </summary>
+internal sealed partial record ReportIncompleteLeader(PartitionId Partition, BrokerId Leader, LogExtent Log) : Effect
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Leader} leads {Partition} with only the {Log}";
+}
+
 /// <summary>Makes the broker log an error: no controller can be elected, because the stored controller epoch can't be
 /// incremented.</summary>
 public sealed partial record CannotElect : Effect

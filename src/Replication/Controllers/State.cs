@@ -63,9 +63,14 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// and from the set of replicas that are eligible to become leader.</summary>
     public BrokerSet Suspects { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The replicas whose disks have lost flushed records. These replicas can become leader only in an unclean
-    /// leader election.</summary>
+    /// <summary>The replicas whose disks have lost flushed records. These replicas can become leader only if no replica
+    /// is intact, or in an unclean leader election.</summary>
     public BrokerSet Lost { get; init; } = BrokerSet.Empty;
+
+    /// <summary>What the registered replicas have reported of their logs. Empty while any replica is a candidate for
+    /// leader.</summary>
+    internal ImmutableSortedDictionary<BrokerId, LogExtent> Extents { get; init; } =
+        ImmutableSortedDictionary<BrokerId, LogExtent>.Empty;
 
     /// <summary>The replicas that haven't confirmed the deletion of their data yet. The set is empty unless the
     /// partition is being deleted.</summary>

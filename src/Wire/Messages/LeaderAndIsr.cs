@@ -118,11 +118,51 @@ public sealed class LeaderAndIsrResponse : Message, IMessage<LeaderAndIsrRespons
     public PartitionError[] Partitions = [];
     public LeaderAndIsrTopicResult[] Topics = [];
 
+    /// <summary>The logs of the partitions that have neither a leader nor an ISR. This project adds the field as a
+    /// tagged field, which other implementations ignore.</summary>
+    internal ReportedLog[] Logs = [];
+
     public static Layout<LeaderAndIsrResponse> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
         { Array(PartitionError.Layout), m => ref m.Partitions, "0-4" },
         { Array(LeaderAndIsrTopicResult.Layout), m => ref m.Topics, "5+" },
+        { Array(ReportedLog.Layout), m => ref m.Logs, "4+", 100 },
+    };
+}
+
+/// <summary>A replica's <see cref="Replication.Controllers.LogExtent"/>.</summary>
+internal sealed class ReportedLog
+{
+    public string Topic = "";
+    public int Index;
+    public long Start;
+    public long End;
+    public long LostBelow;
+    public bool IsIncomplete;
+    public ReportedEpoch[] Epochs = [];
+
+    public static Layout<ReportedLog> Layout { get; } = new()
+    {
+        { Text, m => ref m.Topic },
+        { Int, m => ref m.Index },
+        { Long, m => ref m.Start },
+        { Long, m => ref m.End },
+        { Long, m => ref m.LostBelow },
+        { Bool, m => ref m.IsIncomplete },
+        { Array(ReportedEpoch.Layout), m => ref m.Epochs },
+    };
+}
+
+internal sealed class ReportedEpoch
+{
+    public int Epoch;
+    public long StartOffset;
+
+    public static Layout<ReportedEpoch> Layout { get; } = new()
+    {
+        { Int, m => ref m.Epoch },
+        { Long, m => ref m.StartOffset },
     };
 }
 

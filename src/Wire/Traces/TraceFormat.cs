@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 13, Oldest = 3;
+    public const int Current = 14, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACED"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACEE"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -40,7 +40,7 @@ internal static class TraceFormat
         "service" => format >= 6,
         "replica" => format >= 5,
         "coordinator" => format >= 12,
-        "controller" => format >= 12,
+        "controller" => format >= 14,
         "registrar" => format >= 4,
         _ => true,
     };

@@ -84,7 +84,8 @@ internal sealed class ControllerStep(Controller core, ControllerNode node, Input
             case AnswerShutdown e: ToClients = ToClients.Add((e.Call, e)); break;
             case AnswerIsrs e: ToClients = ToClients.Add((e.Call, e)); break;
             case AnswerProducerIds e: ToClients = ToClients.Add((e.Call, e)); break;
-            case Activate or CannotElect or ReportNoCandidate or ReportRefusedMove or ReportUnreached:
+            case Activate or CannotElect or ReportNoCandidate or ReportIncompleteLeader or ReportRefusedMove
+                or ReportUnreached:
                 ToOperator = ToOperator.Add(effect);
                 break;
             default: throw Unknown(effect);

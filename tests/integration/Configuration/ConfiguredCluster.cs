@@ -47,6 +47,23 @@ public abstract class ConfiguredCluster : IAsyncLifetime
 
     public Task InitializeAsync()
     {
+        StartEnsemble();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>The ensemble gets a new port, so no broker may be running.</summary>
+    private protected async Task RestartEnsemble(Action whileStopped)
+    {
+        _ensemble!.Stop();
+        await _ensembleRuns;
+        _ensemble.Dispose();
+        _open.Remove(_ensemble);
+        whileStopped();
+        StartEnsemble();
+    }
+
+    private void StartEnsemble()
+    {
         var settings = new EnsembleSettings
         {
             MyId = 1,
@@ -59,7 +76,6 @@ public abstract class ConfiguredCluster : IAsyncLifetime
         _ensemble = EnsembleServer.Open(settings, Network, disk, Clock, new ServerLogs("the ensemble"));
         _open.AddRange([_ensemble, disk]);
         _ensembleRuns = _ensemble.RunAsync();
-        return Task.CompletedTask;
     }
 
     public async Task DisposeAsync()

@@ -226,9 +226,9 @@ public sealed class Codec
             var name = PropertyOf<string>(field, "Name");
             var versions = PropertyOf<Versions>(field, "Versions");
             var nullable = PropertyOf<Versions>(field, "NullableVersions");
+            var member = type.GetField(name, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)!;
             if (versions.Contains(version))
-                type.GetField(name)!.SetValue(message,
-                    RandomValue(type.GetField(name)!.FieldType, nullable.Contains(version), version, random));
+                member.SetValue(message, RandomValue(member.FieldType, nullable.Contains(version), version, random));
         }
         return message;
     }

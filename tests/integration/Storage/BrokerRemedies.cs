@@ -68,7 +68,7 @@ public sealed class BrokerRemedies : ConfiguredCluster
             file.SetLength(offset);
 
         Assert.NotEmpty(_records);
-        await AssertServedAfterUncleanElection();
+        await AssertServedAndWritable();
     }
 
     [Fact, Trait("Rule", "LOG-ID-1")]
@@ -96,7 +96,7 @@ public sealed class BrokerRemedies : ConfiguredCluster
         await Stop(1);
         CopyFiles(Folder.At("backup"), Folder.At("1/t-0"));
 
-        await AssertServedAfterUncleanElection();
+        await AssertServedAndWritable();
     }
 
     [Fact]
@@ -216,15 +216,8 @@ public sealed class BrokerRemedies : ConfiguredCluster
         return broker;
     }
 
-    private async Task AssertServedAfterUncleanElection()
-    {
-        var broker = await Start(1);
-        var change = new ChangedConfig { Name = "unclean.leader.election.enable", Value = "true" };
-        await broker.Send(Apis.IncrementalAlterConfigs,
-            new() { Resources = [new() { Type = Kafka.ClusterSteps.TopicResource, Name = "t", Configs = [change] }] });
-        await Until(async () => (await Fetch(broker, "t")).Batches.SequenceEqual(_records));
-        Assert.Equal(ErrorCode.None, (await Produce(broker, "t", Batch)).Error);
-    }
+    private async Task AssertServedAndWritable() =>
+        Assert.Equal(ErrorCode.None, (await Produce(await AssertServed(), "t", Batch)).Error);
 
     private async Task<string> UntilWarned(string text)
     {

@@ -168,6 +168,16 @@ public sealed partial class ControllerHost
                 + "old ones. Check the network between the brokers", report.Stuck);
     }
 
+    private void Report(ReportNoCandidate report) =>
+        _log.LogError("{Partition} has no leader, because each of its replicas [{Replicas}] may lack acknowledged "
+            + "records. Once all of them run, the one whose log contains all the others takes over. {Advice}",
+            report.Partition, string.Join(',', report.Replicas),
+            "If none does, or if a log is empty, you must choose. To restore lost files, stop their broker, copy the "
+            + $"folder {report.Partition} back into its log.dirs, and start it. To accept the loss, set "
+            + "unclean.leader.election.enable=true for the topic, or run: reference leader-election --bootstrap-server "
+            + $"HOST:PORT --election-type unclean --topic {report.Partition.Topic} "
+            + $"--partition {report.Partition.Partition}");
+
     private void Run(Effect effect)
     {
         switch (effect)
@@ -208,13 +218,12 @@ public sealed partial class ControllerHost
                     report.Refusal.Message);
                 break;
             case ReportNoCandidate report:
-                _log.LogError("{Partition} has no leader. Each of its replicas [{Replicas}] may lack acknowledged "
-                    + "records, because the disk of the last complete replica lost some of them. {Advice}",
-                    report.Partition, string.Join(',', report.Replicas),
-                    $"If you can restore the lost files, stop the broker with this disk, copy the folder "
-                    + $"{report.Partition} back into its log.dirs, and start the broker. After that, or to accept the "
-                    + $"loss, stop the replicas with fewer records than another, because the first live one will "
-                    + $"lead. Then set unclean.leader.election.enable=true for the topic {report.Partition.Topic}");
+                Report(report);
+                break;
+            case ReportIncompleteLeader report:
+                _log.LogError("{Partition}: no replica is known to be intact, so broker {Broker} leads with the best "
+                    + "log, which has the {Log}. Any other acknowledged records are lost, and new ones may get their "
+                    + "offsets", report.Partition, report.Leader, report.Log);
                 break;
             case CannotElect:
                 _deadlock = $"no broker can become the controller, because {MetadataKey.ControllerEpoch.Path} doesn't "

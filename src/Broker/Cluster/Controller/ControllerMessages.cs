@@ -4,6 +4,7 @@ using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using ControlError = Reference.Replication.Controllers.ErrorCode;
+using LeaderEpochs = Reference.Replication.Replicas.LeaderEpochs;
 
 namespace Reference.Broker.Cluster;
 
@@ -154,14 +155,21 @@ public static class ControllerMessages
 
     /// <summary>Returns the result for each partition, whichever version the response has.</summary>
     internal static ImmutableArray<PartitionAnswer> AnswersIn(
-        LeaderAndIsrResponse response, LeaderAndIsrRequest request) =>
-    [
-        .. response.Partitions.Select(Of),
-        .. from result in response.Topics
-           join topic in request.Topics on result.TopicId equals topic.TopicId
-           from partition in result.Partitions
-           select new PartitionAnswer(new(topic.Name, partition.Index), (ControlError)partition.Error),
-    ];
+        LeaderAndIsrResponse response, LeaderAndIsrRequest request)
+    {
+        var byId =
+            from result in response.Topics
+            join topic in request.Topics on result.TopicId equals topic.TopicId
+            from partition in result.Partitions
+            select new PartitionAnswer(new(topic.Name, partition.Index), (ControlError)partition.Error);
+        var logs = response.Logs.ToLookup(log => new PartitionId(log.Topic, log.Index), ExtentOf);
+        return [.. response.Partitions.Select(Of).Concat(byId)
+            .Select(answer => answer with { Extent = logs[answer.Partition].FirstOrDefault() })];
+    }
+
+    private static LogExtent ExtentOf(ReportedLog log) => new(log.Start, log.End,
+        log.Epochs.Aggregate(LeaderEpochs.Empty, (all, next) => all.Enter(new(next.Epoch), next.StartOffset)),
+        log.LostBelow, log.IsIncomplete);
 
     private static PartitionOrder Outline(string topic, Guid id, int index, int leader) =>
         new(new(topic, index), new(new(leader), LeaderEpoch.None, [], [], 0, 0), [], IsNew: false)

@@ -597,6 +597,66 @@ public class ControllerTests
         cluster.AssertHealed();
     }
 
+    // A log is written as: its start, its end, the offset below which it has lost segments, and epoch@offset.
+    [Theory, Trait("Rule", "CTRL-DISK-2")]
+    [InlineData("0 5 0 1@0", "0 9 0 1@0", 3, 3)]
+    [InlineData("0 9 0 1@0 2@5", "0 5 0 1@0", 2, 2)]
+    [InlineData("0 5 0 1@0", "7 9 0 2@7", 3, 3)]            // retention has passed the other's end
+    [InlineData("4 9 4 1@4", "2 9 2 1@2", 3, 3)]            // both lack their oldest segments
+    [InlineData("4 9 4 1@4", "2 8 2 1@2", 2, 2)]
+    [InlineData("0 5 0 1@0", "4 9 4 1@4", -1, 3)]           // each has records that the other lacks
+    [InlineData("0 5 0 1@0", "0 9 6 1@0", -1, 3)]
+    [InlineData("0 7 0 1@0", "0 9 0 1@0 2@5", -1, 3)]       // they differ from offset 5 on
+    [InlineData("0 9 0 1@0", "0 7 0 1@0 2@5", -1, 3)]
+    [InlineData("0 0 0", "0 9 0 1@0", -1, 3)]
+    [InlineData(null, "0 9 0 1@0", -1, 2)]
+    public void Without_an_intact_replica_the_best_log_leads_if_it_contains_the_others_or_an_operator_asks(
+        string? second, string third, int byItself, int onRequest)
+    {
+        var cluster = WithoutIntactReplica(second, third);
+        Restart(cluster, Two, lost: Lost);
+        Assert.Equal(BrokerId.None, cluster.StateOf("t")!.Leader);
+
+        Restart(cluster, Three, lost: Lost);
+        Assert.Equal(byItself, cluster.StateOf("t")!.Leader.Value);
+
+        cluster.Call(call => new HoldElections(call, [], All: true, Unclean: true, 30_000));
+        cluster.Run();
+        Assert.Equal(onRequest, cluster.StateOf("t")!.Leader.Value);
+    }
+
+    [Fact, Trait("Rule", "CTRL-DISK-2")]
+    public void What_a_replica_has_reported_of_its_log_is_forgotten_when_its_broker_restarts()
+    {
+        var cluster = WithoutIntactReplica("0 9 0 1@0", "0 5 0 1@0");
+        Restart(cluster, Two, lost: Lost);
+        KillAndExpire(cluster, Two);
+        Restart(cluster, Three, lost: Lost);
+        cluster.Nodes[Two].Log = LogOf("0 3 0 1@0");
+
+        Restart(cluster, Two);
+
+        Assert.Equal(Three, cluster.StateOf("t")!.Leader);
+    }
+
+    private static SmallCluster WithoutIntactReplica(string? second, string third)
+    {
+        var cluster = Started();
+        cluster.Create(SmallCluster.Topic("t", NoSettings, 2, 3));
+        KillAndExpire(cluster, Three);
+        KillAndExpire(cluster, Two);
+        (cluster.Nodes[Two].Log, cluster.Nodes[Three].Log) = (second is null ? null : LogOf(second), LogOf(third));
+        return cluster;
+    }
+
+    private static LogExtent LogOf(string text)
+    {
+        var n = Array.ConvertAll(text.Split(' ', '@'), int.Parse);
+        var epochs = n[3..].Chunk(2).Aggregate(
+            Reference.Replication.Replicas.LeaderEpochs.Empty, (all, next) => all.Enter(new(next[0]), next[1]));
+        return new(n[0], n[1], epochs, n[2], IsIncomplete: true);
+    }
+
     [Theory, Trait("Rule", "CTRL-DISK-1"), Trait("Rule", "CTRL-LEAD-4")]
     [InlineData("false")]
     [InlineData("true")]

@@ -71,6 +71,9 @@ public sealed class SmallCluster
         public Dictionary<PartitionId, (LeaderEpoch Epoch, int Process)> Led { get; } = [];
         public SortedDictionary<PartitionId, PartitionState> Metadata { get; } = [];
         public BrokerSet LiveBrokers { get; set; } = BrokerSet.Empty;
+
+        /// <summary>What the broker reports of each of its logs. An older release reports nothing.</summary>
+        internal LogExtent? Log { get; set; }
     }
 
     public Node Active => Nodes.Values.Single(n => n.State.Phase == ControllerPhase.Active);
@@ -345,7 +348,7 @@ public sealed class SmallCluster
                 foreach (var order in m.Partitions)
                 {
                     var refused = CheckEpoch(broker, order.Partition, order.State.LeaderEpoch);
-                    answers.Add(new(order.Partition, refused));
+                    answers.Add(new(order.Partition, refused) { Extent = order.State.Isr.IsEmpty ? broker.Log : null });
                     if (refused != ErrorCode.None) continue;
                     broker.Replicas[order.Partition] = order.State;
                     if (order.State.Leader != broker.Id) continue;

@@ -1,0 +1,32 @@
+using Reference.Replication.Replicas;
+
+namespace Reference.Replication.Controllers;
+
+/// <summary>The records that a replica has, as it tells the controller when no replica is known to be intact.</summary>
+/// <param name="Start">The offset of its first record.</param>
+/// <param name="End">The offset after its last record.</param>
+/// <param name="Epochs">The leader epochs of its records.</param>
+/// <param name="LostBelow">The offset below which segments may be missing, or 0 if only the log's end may be.</param>
+/// <param name="IsIncomplete">Whether it has lost any records. If not, it may still be behind the others.</param>
+internal sealed partial record LogExtent(long Start, long End, LeaderEpochs Epochs, long LostBelow, bool IsIncomplete)
+    : IFingerprinted
+{
+    public bool IsGone => IsIncomplete && End == 0;
+
+    public LeaderEpoch LastEpoch => Epochs.TruncateTo(End).Last;
+
+    private bool LacksOldestSegments => LostBelow > 0 && LostBelow == Start;
+
+    /// <summary>Returns whether another replica loses nothing by becoming a copy of this one. Records that retention
+    /// has deleted here don't count. Neither do the oldest ones if both logs lack their oldest segments, because an
+    /// operator who frees full disks doesn't stop at the same record on each.</summary>
+    /// <remarks>Two logs that have the same leader epoch at one offset agree up to that offset.</remarks>
+    [Rule("CTRL-DISK-2")]
+    public bool Contains(LogExtent other) =>
+        (other.Start >= LostBelow || (LacksOldestSegments && other.LacksOldestSegments))
+        && other.End <= End
+        && (other.End <= Math.Max(Start, other.Start) || Epochs.TruncateTo(other.End).Last == other.LastEpoch);
+
+    /// <inheritdoc/>
+    public override string ToString() => $"offsets {Start} to {End}" + (LostBelow > Start ? " with a gap" : "");
+}

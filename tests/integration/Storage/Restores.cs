@@ -1,0 +1,133 @@
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Integration.Configuration;
+using Reference.Integration.Ensemble;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Integration.Storage;
+
+/// <summary>Brokers start with what an operator has copied, restored or cleared out.</summary>
+public sealed class Restores : ConfiguredCluster
+{
+    private const int Records = 6;
+
+    private readonly Warnings _warnings = new();
+
+    public Restores() => Loggers = _warnings;
+
+    // Two of these don't fit into one segment.
+    private byte[] Batch => Batches.Of(0, 0, Clock.WallMs, new string('x', 600));
+
+    [Fact, Trait("Rule", "CTRL-DISK-2")]
+    public async Task A_sole_replica_that_is_older_than_its_log_ledger_leads_and_reports_the_loss()
+    {
+        await Fill(1);
+        RemoveSegments(1, 4, 5);
+
+        var broker = await Start(1);
+
+        Assert.Equal(4, await NextOffset(broker));
+        Assert.Contains(_warnings,
+            line => line.Contains("broker 1 leads with the best log, which has the offsets 0 to 4"));
+    }
+
+    [Fact, Trait("Rule", "CTRL-DISK-2")]
+    public async Task Replicas_whose_oldest_segments_were_removed_serve_the_rest()
+    {
+        await Fill(1, 2, 3);
+        RemoveSegments(1, 0, 1, 2);
+        RemoveSegments(2, 0, 1);
+        RemoveSegments(3, 0, 1, 2, 3);
+
+        var (_, second, _) = (await Start(1), await Start(2), await Start(3));
+
+        await Until(async () => (await Describe(second, "t")).Partitions is [{ LeaderId: 2, Isr.Length: 3 }]);
+        using var fetched = await second.Send(Apis.Fetch, FetchOf("t", offset: 2));
+        Assert.Equal(2, new RecordBatch(fetched.Topics[0].Partitions[0].Records.Memory.Span).BaseOffset);
+        Assert.Equal(Records, await NextOffset(second));
+    }
+
+    [Fact, Trait("Rule", "CTRL-DISK-2")]
+    public async Task The_command_in_the_log_elects_the_longest_replica_if_another_has_lost_everything()
+    {
+        await Fill(1, 2, 3);
+        Directory.Delete(Folder.At("1/t-0"), recursive: true);
+        RemoveSegments(2, 4, 5);
+        RemoveSegments(3, 5);
+        var (first, _, third) = (await Start(1), await Start(2), await Start(3));
+        await Until(async () =>
+            (await PartsOf(1).Controller.StateAsync()).Partitions.Values.Single().Extents.Count == 3);
+        Assert.Equal(-1, (await Describe(first, "t")).Partitions[0].LeaderId);
+
+        var command = _warnings.Last(line => line.Contains("t-0 has no leader")).Split("run: reference ")[1];
+        var ran = await Clients.Installed.Run(Commands.ClusterProcess.OwnProgram, "",
+            command.Replace("HOST:PORT", $"127.0.0.1:{PortOf(1)}").Split(' '));
+
+        Assert.Equal(0, ran.ExitCode);
+        await UntilLeader(third, "t", 3);
+        Assert.Equal(5, await NextOffset(third));
+    }
+
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "REPL-IDEM-10")]
+    public async Task No_producer_id_is_given_out_twice_after_the_ensemble_is_restored(bool hasGivenIdsBefore)
+    {
+        var broker = await Start(1);
+        await Create(broker, "t", [1]);
+        List<long> ids = hasGivenIdsBefore ? [await NewProducerId(broker)] : [];
+        await Stop(1);
+        await RestartEnsemble(() => Copy("ensemble", "backup"));
+        for (var restart = 0; restart < 2; restart++)
+        {
+            ids.Add(await NewProducerId(await Start(1)));
+            await Stop(1);
+        }
+
+        await RestartEnsemble(() => Copy("backup", "ensemble"));
+
+        Assert.True(await NewProducerId(await Start(1)) > ids.Max());
+    }
+
+    private static async Task<long> NewProducerId(KafkaConnection broker)
+    {
+        var response = await broker.Send(Apis.InitProducerId, new InitProducerIdRequest());
+        Assert.Equal(ErrorCode.None, response.Error);
+        return response.ProducerId;
+    }
+
+    private async Task Fill(params int[] replicas)
+    {
+        var broker = await Start(1);
+        foreach (var id in replicas.Skip(1)) await Start(id);
+        await Create(broker, "t", replicas, "segment.bytes=1000");
+        for (var count = 0; count < Records; count++) Assert.Equal(count, await NextOffset(broker));
+        foreach (var id in replicas.Reverse()) await Stop(id);
+    }
+
+    private async Task<long> NextOffset(KafkaConnection leader)
+    {
+        ProducePartitionResult? result = null;
+        await Until(async () => (result = await Produce(leader, "t", Batch)).Error == ErrorCode.None);
+        return result!.BaseOffset;
+    }
+
+    private void RemoveSegments(int broker, params long[] baseOffsets)
+    {
+        foreach (var baseOffset in baseOffsets)
+        {
+            var files = Directory.GetFiles(Folder.At($"{broker}/t-0"), $"{baseOffset:D20}.*");
+            Assert.Contains(files, file => file.EndsWith(".log"));
+            foreach (var file in files) File.Delete(file);
+        }
+    }
+
+    private void Copy(string from, string to)
+    {
+        var target = Folder.At($"{to}/version-2");
+        if (Directory.Exists(target)) Directory.Delete(target, recursive: true);
+        Directory.CreateDirectory(target);
+        foreach (var file in Directory.GetFiles(Folder.At($"{from}/version-2")))
+            File.Copy(file, Path.Combine(target, Path.GetFileName(file)));
+    }
+}
