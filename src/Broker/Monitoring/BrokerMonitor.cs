@@ -29,6 +29,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     internal DiskWatch? Disks { get; init; }
 
+    internal Storage.NodeDisks? Folders { get; init; }
+
     internal AclWatch? Acls { get; init; }
 
     internal ProtectionWatch? Protection { get; init; }
@@ -53,7 +55,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     }
 
     /// <inheritdoc/>
-    public string? WhyNotHealthy => Disks?.Trouble
+    public string? WhyNotHealthy => Disks?.Trouble ?? Folders?.Trouble
         ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
         ?? partitions.Statistics.RefusedReplicas.Trouble ?? Protection?.Mismatch;
 

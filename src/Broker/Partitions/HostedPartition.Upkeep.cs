@@ -45,11 +45,12 @@ public sealed partial class HostedPartition
     }
 
     /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
-    /// this broker leads the partition and <c>cleanup.policy</c> contains "delete".</summary>
+    /// <c>cleanup.policy</c> contains "delete". A follower leaves this to its leader, unless its disk is full, because
+    /// it then doesn't fetch.</summary>
     [Rule("LOG-RETAIN-1")]
     public void ApplyRetention()
     {
-        if (IsParked || State.Lead is null) return;
+        if (IsParked || (State.Lead is null && !IsDiskFull)) return;
         var segments = log.Shapes;
         foreach (var segment in segments) WarnIfFarAhead(segment.MaxTimestampMs);
         if (!log.Settings.Deletes) return;
@@ -82,7 +83,7 @@ public sealed partial class HostedPartition
     public Task<CompactionResult?>? BeginCompaction()
     {
         if (!log.Settings.Compacts || State.Phase is not (ReplicaPhase.Leading or ReplicaPhase.Fetching)) return null;
-        if (Future is not null || IsParked) return null;
+        if (Future is not null || IsParked || IsDiskFull) return null;
         OnDisk(log => log.RollIfOld(host.Clock.WallMs), rolled => _segments = rolled ? log.SegmentCount : _segments);
         if (IsParked) return null;
         // Compaction covers only flushed segments, and an idle log has no append that would trigger the flush.
@@ -106,7 +107,7 @@ public sealed partial class HostedPartition
         {
             host.LogWarning($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. "
                 + $"The log stays as it was, and the broker tries again in {host.Live.LogCleanerBackoffMs} ms. "
-                + "Free some space, because the broker ends when it can't append records");
+                + "Free some space, because a full disk interrupts the broker");
             return;
         }
         InBackground(log => log.Replace(result, host.Clock.WallMs), saved => OnCompacted(result, saved));
@@ -129,7 +130,7 @@ public sealed partial class HostedPartition
 
     private void RaiseStart(long start)
     {
-        var (raised, worker, delayMs) = (log, Worker, log.Settings.FileDeleteDelayMs);
+        var (raised, worker, delayMs) = (log, Worker, IsDiskFull ? 0 : log.Settings.FileDeleteDelayMs);
         if (log.LosesSegmentAt(start)) InBackground(Raise, OnRaised);
         else OnDisk(Raise, OnRaised);
 

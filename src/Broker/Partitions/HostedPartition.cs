@@ -108,6 +108,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     internal string? Produce(ReadOnlyMemory<byte> batch, ProduceReceived request)
     {
         LastAppendTimeMs = -1;
+        if (LacksRoomFor(batch, request)) return RefuseForFullDisk(request.Token);
         var refused = Deliver(new(request, batch)).Ignored;
         if (refused is not null && request.Idempotent is { } producer && State.Lead is not null)
             host.LogInfo($"{id}: a batch of {producer} was {refused}");
@@ -248,6 +249,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case AnswerProduce e: host.AnswerProduce(this, e); break;
             case AnswerFetch: break;        // FetchBy returns it.
             case HighWatermarkAdvanced: host.MarkChanged(this); break;
+            case Fetch when IsDiskFull: HoldFetch(); break;
             case Fetch e: FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From); break;
             case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: LeaveFetcher(); break;

@@ -58,7 +58,7 @@ public sealed partial class HostedPartitions : IPartitions
         _loop = new("the partitions", int.MaxValue, work => work.Run(), AfterBatch);
         Waiting = new(folders.All.Count);
         Workers = new(this, folders);
-        Lookup = new(this, cluster);
+        Lookup = new(this, cluster, folders.Offline);
         Orders = new(this, cluster, folders, _moves, observers, log);
         Remote = new(this, cluster, log);
         Checkpoints = new(this, folders);
@@ -67,6 +67,7 @@ public sealed partial class HostedPartitions : IPartitions
         Timers = new(this, _loop.Inbox);
         foreach (var (id, partitionLog) in folders.Logs) Orders.Host(id, partitionLog, folders.TailKept);
         foreach (var (id, target) in folders.Interrupted) Ask(() => _moves.Begin(Find(id)!, target));
+        foreach (var full in folders.All.Where(folder => folder.IsFull)) WhenDone(full.Room!.Regained, FetchAgain);
         Completion = Task.WhenAny(_failed.Task, _loop.RunAsync()).Unwrap();
         Watch(Workers.EndThreadsAfterAsync(Completion));
     }
@@ -204,6 +205,11 @@ public sealed partial class HostedPartitions : IPartitions
     internal void LogInfo(string what) => _log.LogInformation("{What}", what);
 
     internal void LogWarning(string what) => _log.LogWarning("{What}", what);
+
+    private void FetchAgain()
+    {
+        foreach (var partition in Lookup.All) partition.FetchAgain();
+    }
 
     private void AfterBatch()
     {

@@ -32,7 +32,9 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         var name = Path.TrimEndingDirectorySeparator(path);
         if (!LogFiles.CanHaveFuture(id)) return Refuse(ErrorCode.InvalidTopicException, "its name isn't usable");
         if (folders.All.FirstOrDefault(folder => folder.Name == name) is not { } target)
-            return Refuse(ErrorCode.LogDirNotFound, "that isn't in log.dirs");
+            return folders.OfflineDirs.Contains(name)
+                ? Refuse(ErrorCode.KafkaStorageError, "that is offline")
+                : Refuse(ErrorCode.LogDirNotFound, "that isn't in log.dirs");
         if (host.Find(id) is { } partition) return Begin(partition, target);
         folders.Prefer(id, target);
         var error = host.Lookup.WhyMissing(id);
@@ -55,6 +57,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         try
         {
             if (!target.IsFree(partition.Id)) throw new IOException(target.NameIsTaken(partition.Id).Message);
+            if (target.IsFull) throw new IOException("its disk is full");
             if (!target.HasRoomForLogs) throw new IOException($"too few files can be opened. {Descriptors.Remedy}");
             partition.Future = target.CreateFuture(partition.Id, partition.Log.Settings);
         }
@@ -160,6 +163,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         {
             partition.ContinueWith(target.Folder.Install(partition.Id, reopened));
             host.LogInfo($"{partition.Id}: moved to {target.Folder.Name}");
+            partition.FetchAgain();
             ContinueAfter(0);
         });
     }

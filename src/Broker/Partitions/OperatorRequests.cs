@@ -21,7 +21,8 @@ internal sealed class OperatorRequests(HostedPartitions host, LogFolders folders
                 Topics = LogsIn(folder, wanted),
                 TotalBytes = space.Total,
                 UsableBytes = space.Usable,
-            })],
+            }), .. folders.OfflineDirs.Select(path =>
+                new DescribedLogDir { Path = path, Error = ErrorCode.KafkaStorageError })],
         });
     }
 

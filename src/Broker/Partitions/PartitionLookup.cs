@@ -6,7 +6,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Broker.Partitions;
 
 /// <summary>Finds the partition that a request means, or tells the client where to look.</summary>
-internal sealed class PartitionLookup(HostedPartitions host, ICluster cluster)
+internal sealed class PartitionLookup(HostedPartitions host, ICluster cluster, ImmutableHashSet<PartitionId> offline)
 {
     private readonly Dictionary<PartitionId, HostedPartition> _partitions = [];
     private readonly Dictionary<(Guid Topic, int Index), HostedPartition> _byTopicId = [];
@@ -54,7 +54,9 @@ internal sealed class PartitionLookup(HostedPartitions host, ICluster cluster)
 
     /// <summary>Returns the error for a partition that this broker doesn't store. Any thread may call it.</summary>
     public ErrorCode WhyMissing(PartitionId id) =>
-        cluster.LeaderOf(id) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.NotLeaderOrFollower;
+        cluster.LeaderOf(id) is null ? ErrorCode.UnknownTopicOrPartition
+        : offline.Contains(id) ? ErrorCode.KafkaStorageError
+        : ErrorCode.NotLeaderOrFollower;
 
     public ErrorCode WhyNotFound(FetchedPartition wanted) => NameOf(wanted) switch
     {

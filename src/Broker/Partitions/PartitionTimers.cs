@@ -8,6 +8,7 @@ namespace Reference.Broker.Partitions;
 /// </summary>
 internal sealed class PartitionTimers
 {
+    private const int RetentionOfFullDiskMs = 2000;
     // replica.fetch.backoff.ms. It is short, because followers of a new leader wait this long.
     private const int RetryMs = 50;
     // Limits the retry rate, because thousands of retrying followers would use up the CPU.
@@ -29,7 +30,7 @@ internal sealed class PartitionTimers
         _host = host;
         _alarms = new(_host.Clock, alarm => inbox.Post(Work.Of(() => OnAlarm(alarm))));
         if (_host.Settings.LogCleanerEnable) PauseCompaction();
-        _alarms.Set(HostAlarm.Retention, _host.Settings.LogRetentionCheckIntervalMs);
+        ScheduleRetention();
         ScheduleProducerExpiry();
     }
 
@@ -71,11 +72,15 @@ internal sealed class PartitionTimers
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Retain(new(_host.Lookup.All), done);
         _host.Sessions.CloseAbandoned(_host.Clock.NowMs);
-        _alarms.Set(HostAlarm.Retention, _host.Settings.LogRetentionCheckIntervalMs);
+        ScheduleRetention();
         return done.Task;
     }
 
     public void Close() => _alarms.Dispose();
+
+    private void ScheduleRetention() => _alarms.Set(HostAlarm.Retention, Math.Min(
+        _host.Settings.LogRetentionCheckIntervalMs,
+        _host.Workers.All.Any(worker => worker.Folder.IsFull) ? RetentionOfFullDiskMs : long.MaxValue));
 
     private int PeriodOf(HostAlarm alarm) => alarm switch
     {

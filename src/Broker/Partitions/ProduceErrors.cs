@@ -6,7 +6,7 @@ namespace Reference.Broker.Partitions;
 /// <summary>Words the refusal of a batch for its producer.</summary>
 internal static class ProduceErrors
 {
-    private const short FirstVersionWithAbortable = 11;
+    private const short FirstVersionWithStorageError = 4, FirstVersionWithAbortable = 11;
 
     /// <summary>Returns the code that a producer understands in a response to Produce, and the cause.</summary>
     /// <param name="error">The error of the replica, or of the coordinator that was to verify the batch.</param>
@@ -26,6 +26,8 @@ internal static class ProduceErrors
             (ErrorCode.NotEnoughReplicas, $"the coordinator can't verify the transaction yet: {error}"),
         ErrorCode.OutOfOrderSequenceNumber =>
             (error, $"sequence number {batch.BaseSequence} doesn't follow those of producer {batch.ProducerId}"),
+        ErrorCode.KafkaStorageError => (version >= FirstVersionWithStorageError ? error : ErrorCode.NotLeaderOrFollower,
+            "the disk of this partition's leader is full"),
         _ => (error, null),
     };
 }

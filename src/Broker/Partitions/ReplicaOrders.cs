@@ -37,6 +37,8 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
                 {
                     result.Error = ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn);
                     if (result.Error == ErrorCode.None && order is { Leader: < 0, Isr: [] }) ReportLog(id, logs);
+                    if (result.Error == ErrorCode.None && ShouldLeaveIsr(id, order))
+                        result.Error = ErrorCode.KafkaStorageError;
                 },
                 needsAllFolders: () => host.Find(id) is not { } old
                     || host.Replica.IsOfEarlierTopic(old.TopicId, topic.TopicId.ToTopicUuid(), order.IsNew));
@@ -166,6 +168,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             else logger.LogWarning("{File} is damaged, so the broker takes the controller's word for the topic's id",
                 Path.Combine(old.Log.Root, old.Log.Folder, PartitionMetadata.Name));
         }
+        if (host.Find(id) is null && !order.IsNew && folders.Offline.Contains(id)) return ErrorCode.KafkaStorageError;
         if (host.Find(id) is null && !folders.HasRoomForLogs) return RefuseNewLog(id);
         if ((host.Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
         partition.DropEndedRole();
@@ -177,6 +180,12 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         return (ErrorCode)partition.TakeOrder(
             new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
     }
+
+    /// <summary>A replica on a full disk would hold up the others. A storage error makes the controller remove it.
+    /// </summary>
+    [Rule("LIMIT-DISK-11")]
+    private bool ShouldLeaveIsr(PartitionId id, LeaderAndIsrPartition order) =>
+        order.Isr.Length > 1 && order.Isr.Contains(cluster.Self.Value) && host.Find(id) is { IsDiskFull: true };
 
     /// <summary>Says which records a replica has, so that the controller can elect the best one.</summary>
     [Rule("CTRL-DISK-2")]
@@ -256,6 +265,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             var epoch = order.LeaderEpoch < 0 ? LeaderEpoch.None : new(order.LeaderEpoch);
             return (ErrorCode)partition.TakeOrder(new StopReplicaReceived(epoch, order.Delete));
         }
+        if (order.Delete && folders.Offline.Contains(id)) return ErrorCode.KafkaStorageError;
         // The log may be missing, but the file log-ledger may still have an entry for it.
         if (order.Delete) DeleteLog(id);
         return ErrorCode.None;

@@ -26,6 +26,8 @@ internal sealed class LogDirs : IDisposable
         _disks = Pools is [] ? [.. Watched] : [.. Pools.Zip(Watched, (pool, disk) => pool.Over(disk))];
     }
 
+    public NodeDisks Disks { get; init; } = NodeDisks.Unchecked;
+
     public IReadOnlyList<WatchedDisk> Watched { get; }
 
     public IReadOnlyList<FilePool> Pools { get; }
@@ -123,13 +125,15 @@ internal sealed class LogDirs : IDisposable
     }
 
     /// <summary>Notes in each directory which others are in use. The ledgers must already hold what was lost with a
-    /// missing directory, because the next start won't miss it.</summary>
+    /// missing directory, because the next start won't miss it. An offline one stays in use, since nothing is written
+    /// elsewhere in its place.</summary>
     [Rule("LOG-DIR-2")]
     public void Remember()
     {
         if (ReadMeta() is { ClusterId: { } cluster } meta) Join(meta.BrokerId, cluster);
         if (Stored is [null]) return;
-        var all = string.Join(',', Ids.Order(StringComparer.Ordinal));
+        var absent = Disks.Offline.IsEmpty ? [] : Stored.SelectMany(set => set?.Members ?? []);
+        var all = string.Join(',', Ids.Union(absent).Order(StringComparer.Ordinal));
         // New directories come last. Otherwise, after a crash, the others would seem to have forgotten them.
         foreach (var at in Enumerable.Range(0, _disks.Length).OrderBy(at => Stored[at]?.Own != Ids[at]))
             if (new FolderSet(Ids[at], all, RegistrationName) is var set && set != Stored[at]) set.Write(_disks[at]);

@@ -48,6 +48,12 @@ public sealed partial class LogFolder
     /// <summary>Whether enough file descriptors are left to create another log.</summary>
     public bool HasRoomForLogs => _disk.HasRoomForFiles;
 
+    /// <summary>Null if nobody watches the disk's free space.</summary>
+    internal FolderRoom? Room { get; set; }
+
+    /// <inheritdoc cref="FolderRoom.IsFull"/>
+    internal bool IsFull => Room is { IsFull: true };
+
     /// <summary>Creates an empty log for a partition.</summary>
     /// <param name="isNew">Whether the partition itself is new, so that no records can be missing.</param>
     /// <exception cref="UserError">Something else has the name of the partition's folder.</exception>

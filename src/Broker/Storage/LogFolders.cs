@@ -19,6 +19,12 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
 
     public IEnumerable<KeyValuePair<PartitionId, PartitionLog>> Logs => folders.SelectMany(folder => folder.Logs);
 
+    /// <summary>The paths of the log directories without which the broker runs.</summary>
+    public ImmutableArray<string> OfflineDirs { get; private set; } = [];
+
+    /// <summary>The partitions whose logs may be in those directories. Any thread may read this.</summary>
+    public ImmutableHashSet<PartitionId> Offline { get; private set; } = [];
+
     /// <inheritdoc cref="LogFolder.HasRoomForLogs"/>
     public bool HasRoomForLogs => folders[0].HasRoomForLogs;
 
@@ -32,6 +38,10 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     {
         var folders = Open(dirs.Surveys, clock, settingsOf, bootId, log, assigned);
         dirs.Remember();
+        foreach (var folder in folders.All) folder.Room = dirs.Disks.RoomOf(folder.Name);
+        folders.OfflineDirs = [.. dirs.Disks.Offline.Select(one => one.Root)];
+        if (!folders.OfflineDirs.IsEmpty)
+            folders.Offline = [.. folders.Lost.Partitions.Where(partition => folders.HomeOf(partition) is null)];
         return folders;
     }
 
@@ -77,13 +87,13 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     }
 
     /// <summary>Creates an empty log in the directory that an operator has chosen, or else in the one that has the
-    /// fewest. Only those count where its name is free.</summary>
+    /// fewest. Only those count where its name is free, and full ones come last.</summary>
     /// <inheritdoc cref="LogFolder.Create"/>
     [Rule("LOG-DIR-1")]
     public PartitionLog Create(PartitionId partition, LogSettings settings, bool isNew)
     {
         _preferred.Remove(partition, out var preferred);
-        var home = folders.OrderBy(folder => folder == preferred ? -1 : folder.Logs.Count)
+        var home = folders.OrderBy(folder => (folder.IsFull, folder == preferred ? -1 : folder.Logs.Count))
             .FirstOrDefault(folder => folder.IsFree(partition));
         if (home is null) throw folders[0].NameIsTaken(partition);
         foreach (var other in folders.Where(other => other != home))

@@ -43,6 +43,22 @@ public sealed class FileDisk : IDisk, IDisposable
         }
     }
 
+    (long Total, long Usable)? IDisk.Space
+    {
+        get
+        {
+            try
+            {
+                var drive = new DriveInfo(Root);
+                return drive.TotalSize > 0 ? (drive.TotalSize, drive.AvailableFreeSpace) : null;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+            {
+                return null;
+            }
+        }
+    }
+
     /// <inheritdoc/>
     public bool Exists(string path) => File.Exists(Full(path));
 

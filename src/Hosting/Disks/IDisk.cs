@@ -13,6 +13,9 @@ public interface IDisk
     /// <summary>Whether this is a simulated disk whose calls can block, like those of a real one.</summary>
     internal bool SimulatesStalls => false;
 
+    /// <summary>The size of the file system and its free space in bytes, or null if they are unknown.</summary>
+    internal (long Total, long Usable)? Space => null;
+
     /// <summary>Returns whether a file with this path exists.</summary>
     bool Exists(string path);
 

@@ -45,6 +45,8 @@ internal sealed class SmallDisk : IDisposable
 
     public void MakeReadOnly() => Assert.Null(Run("mount", "-o", "remount,ro", _folder.Path));
 
+    public void MakeWritable() => Assert.Null(Run("mount", "-o", "remount,rw", _folder.Path));
+
     public void Dispose()
     {
         Run("umount", "--lazy", _folder.Path);

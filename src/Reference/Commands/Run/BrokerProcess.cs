@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker;
 using Reference.Broker.Settings;
+using Reference.Broker.Storage;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -8,12 +9,36 @@ using Reference.Wire.Protocol;
 namespace Reference.Commands;
 
 /// <summary>Runs a <see cref="KafkaNode"/> on the real machine, until a signal stops it.</summary>
-/// <param name="topics">The topics to create once the broker serves, unless they exist.</param>
-internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, IReadOnlyList<CreatableTopic> topics)
+/// <param name="plan">In a container: how to format the folders, and which topics to create.</param>
+internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, BrokerPlan? plan)
 {
     private const int TopicRetryMs = 500, TopicTries = 1200;
 
-    public async Task RunAsync(BrokerSettings settings)
+    private bool _hasStarted;
+
+    /// <summary>If one of several log folders fills up or fails, the program starts again in this process, and then
+    /// serves the others.</summary>
+    [Rule("LIMIT-DISK-12")]
+    public async Task RunAsync(BrokerSettings configured)
+    {
+        var (disks, settings) = NodeDisks.Check(configured, FileDisk.At);
+        try
+        {
+            plan?.Format.Apply(settings);
+            await ServeAsync(settings, disks);
+        }
+        catch (IOException e) when (e is not CorruptFileException && _hasStarted && settings.LogDirs.Length > 1)
+        {
+            if (!OperatingSystem.IsLinux() || stop.Token.IsCancellationRequested
+                || !NodeDisks.Check(configured, FileDisk.At).Disks.IsWorseThan(disks))
+                throw;
+            Screen.Error($"{e.Message}. Meanwhile this broker restarts itself, to serve its other folders");
+            Posix.Execute(Environment.ProcessPath!, Posix.OwnArguments);
+            throw;
+        }
+    }
+
+    private async Task ServeAsync(BrokerSettings settings, NodeDisks disks)
     {
         using var diagnostics = settings.Node is { IsBroker: false } ? null : new BrokerDiagnostics(settings);
         await using var node = new KafkaNode(settings, TcpNetwork.Instance, FileDisk.At, new SystemClock(), loggers,
@@ -21,6 +46,7 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, IRe
                 diagnostics!.Observers)
             {
                 EnsembleNetwork = TcpNetwork.WithOwnThreads,
+                Disks = disks,
             });
         // Lock the folders first: if a node is started twice, that error is clearer than "admin port in use".
         node.Open();
@@ -29,11 +55,14 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, IRe
         using var admin =
             await ServerCommands.OpenAdminPort(settings.AdminAddress, settings.AdminTls, () => node.Monitored, loggers);
         await stop.Wait(node.StartAsync());
+        _hasStarted = true;
         var parts = new BackgroundTasks();
+        if (!stop.Token.IsCancellationRequested)
+            parts.Run(disks.RunAsync(SystemClock.Instance, loggers.CreateLogger("log"), stop.Token));
         if (node.Broker is { } broker && !stop.Token.IsCancellationRequested)
         {
             Exposure.WarnOfListeners(settings, broker.Endpoints, log);
-            foreach (var topic in topics) parts.Run(CreateAsync(broker, topic));
+            foreach (var topic in plan?.Topics ?? []) parts.Run(CreateAsync(broker, topic));
         }
         if (!stop.Token.IsCancellationRequested)
             parts.Run(ReadinessLines.OfKafkaAsync(settings, node.Broker, loggers, stop.Token));

@@ -135,8 +135,7 @@ public static class ServerCommands
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
-            plan?.Format.Apply(settings);
-            await new BrokerProcess(loggers, stop, plan?.Topics ?? []).RunAsync(settings);
+            await new BrokerProcess(loggers, stop, plan).RunAsync(settings);
         });
 
     private static Properties FileOf(ParseResult parsed)
