@@ -57,7 +57,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     /// <inheritdoc/>
     public string? WhyNotHealthy => Disks?.Trouble ?? Folders?.Trouble
         ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
-        ?? partitions.Statistics.RefusedReplicas.Trouble ?? Protection?.Mismatch;
+        ?? partitions.Statistics.RefusedReplicas.Trouble ?? partitions.Statistics.RefusedLeads.Trouble
+        ?? Protection?.Mismatch;
 
     /// <inheritdoc/>
     public Task PingAsync() =>

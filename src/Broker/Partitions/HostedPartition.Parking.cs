@@ -29,6 +29,9 @@ public sealed partial class HostedPartition
     /// <inheritdoc cref="TopicId"/>
     internal LogSettings Settings => log.Settings;
 
+    /// <inheritdoc cref="TopicId"/>
+    internal long LostBelow => log.LostBelow;
+
     /// <summary>The log's transactions, as they were before the job that may be running.</summary>
     internal TransactionIndex Transactions => log.Frozen?.Transactions ?? log.Transactions;
 

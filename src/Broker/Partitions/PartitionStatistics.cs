@@ -14,6 +14,8 @@ internal sealed class PartitionStatistics(HostedPartitions host, RefusedReplicas
 
     public RefusedReplicas RefusedReplicas => refused;
 
+    public RefusedLeads RefusedLeads { get; } = new(host.Cluster);
+
     public PartitionsReport Snapshot()
     {
         ImmutableArray<PartitionReport> all = [.. host.Lookup.All.Select(partition => partition.Snapshot())];

@@ -33,13 +33,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             from order in topic.Partitions
             let id = new PartitionId(topic.Name, order.Index)
             select errands.Add(id, new PartitionError { Topic = topic.Name, Index = order.Index },
-                result =>
-                {
-                    result.Error = ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn);
-                    if (result.Error == ErrorCode.None && order is { Leader: < 0, Isr: [] }) ReportLog(id, logs);
-                    if (result.Error == ErrorCode.None && ShouldLeaveIsr(id, order))
-                        result.Error = ErrorCode.KafkaStorageError;
-                },
+                result => result.Error = Answer(id, order, ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn), logs),
                 needsAllFolders: () => host.Find(id) is not { } old
                     || host.Replica.IsOfEarlierTopic(old.TopicId, topic.TopicId.ToTopicUuid(), order.IsNew));
         var response = new LeaderAndIsrResponse { Partitions = [.. results] };
@@ -181,30 +175,41 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
     }
 
+    /// <summary>Returns the answer to a command that the replica has obeyed or refused.</summary>
+    /// <param name="logs">Gets the replica's log if the controller may need it to choose a leader.</param>
+    private ErrorCode Answer(PartitionId id, LeaderAndIsrPartition order, ErrorCode result, List<ReportedLog> logs)
+    {
+        var partition = host.Find(id);
+        host.Statistics.RefusedLeads.Note(id,
+            order.Leader == cluster.Self.Value && partition?.State.Lead is null ? result : ErrorCode.None);
+        if (partition is null) return result;
+        if (NeedsLogs(order, result, partition.State)) logs.Add(ReportOf(partition));
+        return result == ErrorCode.None && ShouldLeaveIsr(partition, order) ? ErrorCode.KafkaStorageError : result;
+    }
+
+    [Rule("CTRL-DISK-2"), Rule("CTRL-DISK-3")]
+    private static bool NeedsLogs(LeaderAndIsrPartition order, ErrorCode result, ReplicaState replica) =>
+        result == ErrorCode.StaleControllerEpoch
+        || (result == ErrorCode.None && order.Isr is [] && replica.Partition?.Leader == BrokerId.None);
+
     /// <summary>A replica on a full disk would hold up the others. A storage error makes the controller remove it.
     /// </summary>
     [Rule("LIMIT-DISK-11")]
-    private bool ShouldLeaveIsr(PartitionId id, LeaderAndIsrPartition order) =>
-        order.Isr.Length > 1 && order.Isr.Contains(cluster.Self.Value) && host.Find(id) is { IsDiskFull: true };
+    private bool ShouldLeaveIsr(HostedPartition partition, LeaderAndIsrPartition order) =>
+        partition.IsDiskFull && order.Isr.Length > 1 && order.Isr.Contains(cluster.Self.Value);
 
-    /// <summary>Says which records a replica has, so that the controller can elect the best one.</summary>
-    [Rule("CTRL-DISK-2")]
-    private void ReportLog(PartitionId id, List<ReportedLog> logs)
+    private static ReportedLog ReportOf(HostedPartition partition) => new()
     {
-        var partition = host.Find(id)!;
-        var log = partition.State.Log;
-        logs.Add(new()
-        {
-            Topic = id.Topic,
-            Index = id.Partition,
-            Start = log.Start,
-            End = log.End,
-            LostBelow = partition.State.IsIncomplete ? partition.Log.LostBelow : 0,
-            IsIncomplete = partition.State.IsIncomplete,
-            Epochs = [.. log.Epochs.Entries.Select(entry =>
-                new ReportedEpoch { Epoch = entry.Epoch.Value, StartOffset = entry.StartOffset })],
-        });
-    }
+        Topic = partition.Id.Topic,
+        Index = partition.Id.Partition,
+        Start = partition.State.Log.Start,
+        End = partition.State.Log.End,
+        LostBelow = partition.State.IsIncomplete ? partition.LostBelow : 0,
+        IsIncomplete = partition.State.IsIncomplete,
+        KnownEpoch = partition.State.EnteredEpoch.Value,
+        Epochs = [.. partition.State.Log.Epochs.Entries.Select(entry =>
+            new ReportedEpoch { Epoch = entry.Epoch.Value, StartOffset = entry.StartOffset })],
+    };
 
     /// <summary>
     /// Stops the replica of a deleted topic that had the same name, and renames its folder as stray, so that the
@@ -260,6 +265,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
     private ErrorCode Stop(PartitionId id, StopReplicaPartition order)
     {
         _deletedInRound ??= [];
+        host.Statistics.RefusedLeads.Note(id, ErrorCode.None);
         if (host.Find(id) is { } partition)
         {
             var epoch = order.LeaderEpoch < 0 ? LeaderEpoch.None : new(order.LeaderEpoch);

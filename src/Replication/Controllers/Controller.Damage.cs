@@ -1,10 +1,31 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller finds a leader for a partition of which no replica is intact.</summary>
+/// <summary>The rules by which the controller finds a leader for a partition of which no replica is known to be
+/// intact, because disks have lost records or the ensemble was restored from a backup.</summary>
 public partial class Controller
 {
-    /// <summary>Notes what the replicas of such a partition have. Their logs can't change until it has a leader or
-    /// their brokers restart.</summary>
+    /// <summary>Each missed leader epoch costs a write, and a replica that claims more is likelier to be damaged.
+    /// </summary>
+    private const int MaxMissedEpochs = 10_000;
+
+    /// <summary>Returns whether a replica knows a later leader epoch than the stored one. That happens only if the
+    /// stored state is from a backup.</summary>
+    [Rule("CTRL-DISK-3")]
+    internal static bool ShowsRestore(PartitionAnswer answer, PartitionView? view) =>
+        (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is > 0 and <= MaxMissedEpochs;
+
+    /// <summary>A restored ISR may name replicas that have fallen behind since, so all of them leave it. That raises
+    /// the leader epoch, and the replicas' answers repeat this step until it has passed theirs.</summary>
+    [Rule("CTRL-DISK-3")]
+    private static ControllerState DistrustRestored(ControllerState s, Answered m) => m.Partitions
+        .Where(answer => answer.Extent is not null)
+        .Where(answer => ShowsRestore(answer, s.Partitions.GetValueOrDefault(answer.Partition)))
+        .Aggregate(s, (s, answer) => WithPartition(s with { ToCheck = s.ToCheck.Add(answer.Partition) },
+            answer.Partition,
+            view => view with { Suspects = BrokerSet.Of(view.Replicas), Lost = BrokerSet.Of(view.Replicas) }));
+
+    /// <summary>Notes what the replicas of a partition without candidates have. Their logs can't change until it has a
+    /// leader or their brokers restart.</summary>
     [Rule("CTRL-DISK-2")]
     private static ControllerState NoteExtents(ControllerState s, LeaderAndIsr sent, Answered m)
     {
@@ -12,7 +33,7 @@ public partial class Controller
             from order in sent.Partitions
             where HasNoCandidate(order.State) && s.Partitions.GetValueOrDefault(order.Partition)?.State == order.State
             join answer in m.Partitions on order.Partition equals answer.Partition
-            where answer.Extent is not null
+            where answer is { Error: ErrorCode.None, Extent: not null }
             select answer;
         return reports.Aggregate(s, (s, report) =>
             WithPartition(s with { ToCheck = s.ToCheck.Add(report.Partition) }, report.Partition,
@@ -38,8 +59,11 @@ public partial class Controller
         (log.LastEpoch.Value, log.End, -log.LostBelow, -log.Start);
 
     private static Effect? DamageReport(PartitionView view, PartitionChange change) =>
-        HasNoCandidate(change.State) ? new ReportNoCandidate(change.Partition, view.Replicas)
-        : view.Extents.GetValueOrDefault(change.State.Leader) is { } log
+        view.Extents.GetValueOrDefault(change.State.Leader) is { } log
             ? new ReportIncompleteLeader(change.Partition, change.State.Leader, log)
+            : HasNoCandidate(change.State) && !IsRepeated(view) ? new ReportNoCandidate(change.Partition, view.Replicas)
             : null;
+
+    private static bool IsRepeated(PartitionView view) =>
+        view.State is { } before && HasNoCandidate(before) && view.Lost.Count == view.Replicas.Length;
 }

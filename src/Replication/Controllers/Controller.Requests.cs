@@ -220,7 +220,7 @@ public partial class Controller
         return request switch
         {
             StopReplica stop => Done(AfterStopReplica(next, m, stop)),
-            LeaderAndIsr sent => Done(NoteExtents(AfterLeaderAndIsr(next, m), sent, m)),
+            LeaderAndIsr sent => Done(NoteExtents(DistrustRestored(AfterLeaderAndIsr(next, m), m), sent, m)),
             _ => Done(next),
         };
     }

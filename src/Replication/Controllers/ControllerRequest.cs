@@ -109,7 +109,7 @@ public sealed partial record StopReplica(BrokerId Controller, int ControllerEpoc
 /// <summary>A broker's response to the controller's command for one partition.</summary>
 public readonly partial record struct PartitionAnswer(PartitionId Partition, ErrorCode Error) : IFingerprinted
 {
-    /// <summary>The replica's records, if the command had neither a leader nor an ISR.</summary>
+    /// <summary>The replica's records, if the command had neither a leader nor an ISR, or too old an epoch.</summary>
     internal LogExtent? Extent { get; init; }
 
     /// <inheritdoc/>

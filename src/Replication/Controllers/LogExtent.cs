@@ -2,13 +2,15 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The records that a replica has, as it tells the controller when no replica is known to be intact.</summary>
+/// <summary>The records that a replica has, as it tells a controller that may need to compare logs.</summary>
 /// <param name="Start">The offset of its first record.</param>
 /// <param name="End">The offset after its last record.</param>
 /// <param name="Epochs">The leader epochs of its records.</param>
 /// <param name="LostBelow">The offset below which segments may be missing, or 0 if only the log's end may be.</param>
 /// <param name="IsIncomplete">Whether it has lost any records. If not, it may still be behind the others.</param>
-internal sealed partial record LogExtent(long Start, long End, LeaderEpochs Epochs, long LostBelow, bool IsIncomplete)
+/// <param name="KnownEpoch">The latest leader epoch that it has heard of, with or without records.</param>
+internal sealed partial record LogExtent(
+    long Start, long End, LeaderEpochs Epochs, long LostBelow, bool IsIncomplete, LeaderEpoch KnownEpoch)
     : IFingerprinted
 {
     public bool IsGone => IsIncomplete && End == 0;

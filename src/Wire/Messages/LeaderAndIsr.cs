@@ -118,8 +118,8 @@ public sealed class LeaderAndIsrResponse : Message, IMessage<LeaderAndIsrRespons
     public PartitionError[] Partitions = [];
     public LeaderAndIsrTopicResult[] Topics = [];
 
-    /// <summary>The logs of the partitions that have neither a leader nor an ISR. This project adds the field as a
-    /// tagged field, which other implementations ignore.</summary>
+    /// <summary>The logs of the partitions that have neither a leader nor an ISR, or whose leader epoch is older
+    /// than the replica's. This project adds the field as a tagged field, which other implementations ignore.</summary>
     internal ReportedLog[] Logs = [];
 
     public static Layout<LeaderAndIsrResponse> Layout { get; } = new()
@@ -140,6 +140,7 @@ internal sealed class ReportedLog
     public long End;
     public long LostBelow;
     public bool IsIncomplete;
+    public int KnownEpoch;
     public ReportedEpoch[] Epochs = [];
 
     public static Layout<ReportedLog> Layout { get; } = new()
@@ -150,6 +151,7 @@ internal sealed class ReportedLog
         { Long, m => ref m.End },
         { Long, m => ref m.LostBelow },
         { Bool, m => ref m.IsIncomplete },
+        { Int, m => ref m.KnownEpoch },
         { Array(ReportedEpoch.Layout), m => ref m.Epochs },
     };
 }

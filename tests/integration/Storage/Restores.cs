@@ -89,6 +89,41 @@ public sealed class Restores : ConfiguredCluster
         Assert.True(await NewProducerId(await Start(1)) > ids.Max());
     }
 
+    [Fact, Trait("Rule", "CTRL-DISK-3")]
+    public async Task The_replica_with_the_later_records_leads_if_the_restored_ISR_names_only_another()
+    {
+        await Fill(1, 2);
+        await RestartEnsemble(() => Copy("ensemble", "backup"));
+        var (_, second) = (await Start(1), await Start(2));
+        await Until(async () => (await Describe(second, "t")).Partitions is [{ Isr.Length: 2 }]);
+        await Stop(1);
+        for (var restart = 0; restart < 5; restart++)
+        {
+            Assert.Equal(Records + restart, await NextOffset(second));
+            await Stop(2);
+            second = await Start(2);
+        }
+        await Stop(2);
+        await RestartEnsemble(() => Copy("backup", "ensemble"));
+
+        (second, _) = (await Start(2), await Start(1));
+
+        await Until(async () => (await Describe(second, "t")).Partitions is [{ LeaderId: 2, Isr.Length: 2 }]);
+        Assert.Equal(Records + 5, await NextOffset(second));
+    }
+
+    [Fact, Trait("Rule", "CTRL-DISK-3")]
+    public async Task A_broker_that_refuses_to_lead_is_not_healthy()
+    {
+        await Fill(1);
+        var epochs = Folder.At("1/t-0/leader-epoch-checkpoint");
+        File.WriteAllText(epochs, $"0\n2\n0 0\n1000000 {Records}\n");
+
+        await Start(1);
+
+        await Until(() => Task.FromResult(WhyNotHealthy(1)?.Contains("leader of t-0, but has refused") == true));
+    }
+
     private static async Task<long> NewProducerId(KafkaConnection broker)
     {
         var response = await broker.Send(Apis.InitProducerId, new InitProducerIdRequest());

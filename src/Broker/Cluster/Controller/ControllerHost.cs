@@ -170,7 +170,8 @@ public sealed partial class ControllerHost
 
     private void Report(ReportNoCandidate report) =>
         _log.LogError("{Partition} has no leader, because each of its replicas [{Replicas}] may lack acknowledged "
-            + "records. Once all of them run, the one whose log contains all the others takes over. {Advice}",
+            + "records, or the ensemble's data is older than their logs. Once all of them run, the one whose log "
+            + "contains all the others takes over. {Advice}",
             report.Partition, string.Join(',', report.Replicas),
             "If none does, or if a log is empty, you must choose. To restore lost files, stop their broker, copy the "
             + $"folder {report.Partition} back into its log.dirs, and start it. To accept the loss, set "

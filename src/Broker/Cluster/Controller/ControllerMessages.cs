@@ -169,7 +169,7 @@ public static class ControllerMessages
 
     private static LogExtent ExtentOf(ReportedLog log) => new(log.Start, log.End,
         log.Epochs.Aggregate(LeaderEpochs.Empty, (all, next) => all.Enter(new(next.Epoch), next.StartOffset)),
-        log.LostBelow, log.IsIncomplete);
+        log.LostBelow, log.IsIncomplete, new(log.KnownEpoch));
 
     private static PartitionOrder Outline(string topic, Guid id, int index, int leader) =>
         new(new(topic, index), new(new(leader), LeaderEpoch.None, [], [], 0, 0), [], IsNew: false)

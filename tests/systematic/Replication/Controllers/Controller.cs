@@ -654,7 +654,7 @@ public class ControllerTests
         var n = Array.ConvertAll(text.Split(' ', '@'), int.Parse);
         var epochs = n[3..].Chunk(2).Aggregate(
             Reference.Replication.Replicas.LeaderEpochs.Empty, (all, next) => all.Enter(new(next[0]), next[1]));
-        return new(n[0], n[1], epochs, n[2], IsIncomplete: true);
+        return new(n[0], n[1], epochs, n[2], IsIncomplete: true, LeaderEpoch.None);
     }
 
     [Theory, Trait("Rule", "CTRL-DISK-1"), Trait("Rule", "CTRL-LEAD-4")]
