@@ -40,7 +40,7 @@ public sealed partial class KafkaBroker
                 Protection = _protection,
                 Quotas = _quotas,
                 Disks = WatchDisks(),
-                Folders = Disks,
+                FolderStates = FolderStates,
             };
         _session.Add(_registrar.Listener);
         _cluster.Configs.Changed += _partitions.FollowSettings;

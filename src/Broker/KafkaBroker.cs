@@ -90,12 +90,12 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     internal StorageLimits Storage { get; init; } = new();
 
     /// <summary>Which folders are full or offline. The settings must not name the offline ones.</summary>
-    internal NodeDisks Disks { get; init; } = NodeDisks.Unchecked;
+    internal FolderStates FolderStates { get; init; } = FolderStates.Unchecked;
 
     /// <summary>The parts that a test looks into. They exist once the broker has started.</summary>
     internal BrokerParts Parts => new(_cluster!, _session!, _controller!, _partitions!, _groups!);
 
-    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks, Storage) { Disks = Disks };
+    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks, Storage) { States = FolderStates };
 
     /// <summary>Starts the broker and registers it in ZooKeeper. The task completes when the broker can serve
     /// clients.</summary>

@@ -34,6 +34,7 @@ internal sealed class MissedDeletions(BrokerCluster cluster, ReplicaOrders repli
     private async Task<bool> CarryOutAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
     {
         var done = await DeleteLogsAsync(client, watcher).ConfigureAwait(false);
+        if (replicas.HasOfflineDirs) return true;       // The start that gets them back needs these znodes too.
         await done.InChunksAsync(one => MissedDeletionZnodes.TryRemoveAsync(client, one.KeyFor(cluster.Self)))
             .ConfigureAwait(false);
         return true;

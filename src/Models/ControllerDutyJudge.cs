@@ -86,7 +86,8 @@ internal static class ControllerDutyJudge
         var isWriting = changes.TryGetValue(id, out var change);
         if (view.IsWriting != isWriting) return null;
 
-        var live = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted);
+        var live = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted)
+            .Except(Controller.Disabled(s, view));
         var silent = BrokerSet.Of(live.Where(b => s.Reach.Missed.GetValueOrDefault(b) >= Controller.PatientRounds));
         // Apache Kafka's brokers report no lost records, so they count only in the ISR (CTRL-MIX-5).
         var unsure = BrokerSet.Of(state.Elr.Where(b => Controller.IsKafka(s, b)));

@@ -9,10 +9,10 @@ namespace Reference.Broker.Connections;
 [Rule("CTRL-SEND-6")]
 internal sealed class OwnAddresses(INetwork network, IClock clock, ILogger log) : INetwork
 {
-    private const int PatienceMs = 500;
+    private const int ConnectTimeoutMs = 500;
 
     private volatile BrokerPorts? _ports;
-    private int _detours;
+    private int _usesLocalAddress;
 
     public void Follow(BrokerPorts ports) => _ports = ports;
 
@@ -37,10 +37,11 @@ internal sealed class OwnAddresses(INetwork network, IClock clock, ILogger log) 
     private async Task<IConnection> ConnectToSelfAsync(
         string host, int port, IPEndPoint local, CancellationToken cancellation)
     {
-        if (_detours == 0 && await TryConnectAsync(host, port, cancellation).ConfigureAwait(false) is { } advertised)
+        if (_usesLocalAddress == 0
+            && await TryConnectAsync(host, port, cancellation).ConfigureAwait(false) is { } advertised)
             return advertised;
         var direct = await network.ConnectAsync($"{local.Address}", local.Port, cancellation).ConfigureAwait(false);
-        if (Interlocked.Exchange(ref _detours, 1) == 0)
+        if (Interlocked.Exchange(ref _usesLocalAddress, 1) == 0)
             log.LogWarning("this broker can't reach its own advertised address {Host}:{Port}, so it uses {Local} for "
                 + "itself. Clients and other brokers need the advertised one", host, port, local);
         return direct;
@@ -48,8 +49,9 @@ internal sealed class OwnAddresses(INetwork network, IClock clock, ILogger log) 
 
     private async Task<IConnection?> TryConnectAsync(string host, int port, CancellationToken cancellation)
     {
-        var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var deadline = new Deadline(clock, PatienceMs, giveUp.Cancel);
+        var giveUp = new CancellationTokenSource();     // The deadline may still cancel it when this has returned.
+        using var link = cancellation.Register(giveUp.Cancel);
+        using var deadline = new Deadline(clock, ConnectTimeoutMs, giveUp.Cancel);
         try
         {
             return await network.ConnectAsync(host, port, giveUp.Token).ConfigureAwait(false);

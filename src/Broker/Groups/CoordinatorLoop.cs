@@ -32,8 +32,8 @@ internal sealed class CoordinatorLoop(BrokerSettings settings, HostedPartitions 
     /// <inheritdoc cref="GroupHost.NowMs"/>
     public long NowMs => _clock.NowMs;
 
-    /// <inheritdoc cref="SteadyClock.BehindMs"/>
-    public long BehindMs => _clock.BehindMs;
+    /// <inheritdoc cref="SteadyClock.WallOffsetMs"/>
+    public long WallOffsetMs => _clock.WallOffsetMs;
 
     public void FollowLeadership() =>
         partitions.WhenLeadershipChanges((id, term, leads) => LeadershipChanged?.Invoke(id, term, leads));

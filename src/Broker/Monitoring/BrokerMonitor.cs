@@ -29,7 +29,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     internal DiskWatch? Disks { get; init; }
 
-    internal Storage.NodeDisks? Folders { get; init; }
+    internal Storage.FolderStates? FolderStates { get; init; }
 
     internal AclWatch? Acls { get; init; }
 
@@ -55,7 +55,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     }
 
     /// <inheritdoc/>
-    public string? WhyNotHealthy => Disks?.Trouble ?? Folders?.Trouble
+    public string? WhyNotHealthy => Disks?.Trouble ?? FolderStates?.Trouble
         ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
         ?? partitions.Statistics.RefusedReplicas.Trouble ?? partitions.Statistics.RefusedLeads.Trouble
         ?? Protection?.Mismatch;
@@ -82,6 +82,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
                 : TransactionViews.Metrics(await Transactions.ReportAsync().ConfigureAwait(false)),
             .. Audit is null ? [] : (Metric[])[Audit.Refusals],
             .. Disks?.Metrics ?? [],
+            .. FolderStates?.Metrics ?? [],
             .. Acls?.Metrics ?? [],
             .. Quotas is null ? [] : (Metric[])[Quotas.Waits],
             .. ProcessMetrics.Read(),

@@ -29,7 +29,7 @@ public sealed partial class HostedPartition
     /// <summary>The coordinators' records may use the reserve, so that groups can still read.</summary>
     private bool LacksRoomFor(ReadOnlyMemory<byte> batch, ProduceReceived request) =>
         IsDiskFull && State.Lead is not null
-        && (Worker.Folder.Room!.IsExhausted || !(request.IsInternal || new RecordBatch(batch.Span).IsControl));
+        && (Worker.Folder.Reserve!.IsExhausted || !(request.IsInternal || new RecordBatch(batch.Span).IsControl));
 
     private string RefuseForFullDisk(long token)
     {

@@ -35,13 +35,13 @@ public sealed partial class HostedPartition
     ];
 
     /// <summary>Forgets the producers that have been idle for too long. Their age comes from the broker's clock,
-    /// because a producer may give its records any time. After a jump of that clock, a file's age is the lower of the
-    /// two that it could have.</summary>
+    /// because a producer may give its records any time. A file may have been written before or after a jump of that
+    /// clock, so it gets the lower age.</summary>
     [Rule("REPL-IDEM-9")]
     internal void ExpireProducers(long idempotentMs, long transactionalMs)
     {
         if (IsDeleted || log.Producers.IsEmpty) return;
-        var (nowMs, behindMs) = (host.Steady.NowMs, Math.Min(0, host.Steady.BehindMs));
+        var (nowMs, offsetMs) = (host.Steady.NowMs, Math.Min(0, host.Steady.WallOffsetMs));
         _ends.RemoveAll(earlier => earlier.End > log.EndOffset);
         if (_ends is [] || _ends[^1].End < log.EndOffset) _ends.Add((nowMs, log.EndOffset));
         var idle = new ProducersIdle(EndBefore(nowMs - idempotentMs), EndBefore(nowMs - transactionalMs));
@@ -50,7 +50,7 @@ public sealed partial class HostedPartition
         Take(idle);
 
         long EndBefore(long ms) =>
-            Math.Max(log.WrittenBefore(ms + behindMs), _ends.FindLast(earlier => earlier.AtMs < ms).End);
+            Math.Max(log.WrittenBefore(ms + offsetMs), _ends.FindLast(earlier => earlier.AtMs < ms).End);
     }
 
     private static AbortedTransaction ToWire(Replication.Replicas.AbortedTransaction aborted) =>

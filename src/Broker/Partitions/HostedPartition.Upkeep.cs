@@ -107,7 +107,7 @@ public sealed partial class HostedPartition
         {
             host.LogWarning($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. "
                 + $"The log stays as it was, and the broker tries again in {host.Live.LogCleanerBackoffMs} ms. "
-                + "Free some space, because a full disk interrupts the broker");
+                + "Free some space, because the broker stops or restarts when an append fails");
             return;
         }
         InBackground(log => log.Replace(result, host.Clock.WallMs), saved => OnCompacted(result, saved));

@@ -67,7 +67,8 @@ public sealed partial class HostedPartitions : IPartitions
         Timers = new(this, _loop.Inbox);
         foreach (var (id, partitionLog) in folders.Logs) Orders.Host(id, partitionLog, folders.TailKept);
         foreach (var (id, target) in folders.Interrupted) Ask(() => _moves.Begin(Find(id)!, target));
-        foreach (var full in folders.All.Where(folder => folder.IsFull)) WhenDone(full.Room!.Regained, FetchAgain);
+        foreach (var full in folders.All.Where(folder => folder.IsFull))
+            WhenDone(full.Reserve!.SpaceRecovered, FetchAgain);
         Completion = Task.WhenAny(_failed.Task, _loop.RunAsync()).Unwrap();
         Watch(Workers.EndThreadsAfterAsync(Completion));
     }

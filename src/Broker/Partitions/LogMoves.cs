@@ -33,7 +33,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         if (!LogFiles.CanHaveFuture(id)) return Refuse(ErrorCode.InvalidTopicException, "its name isn't usable");
         if (folders.All.FirstOrDefault(folder => folder.Name == name) is not { } target)
             return folders.OfflineDirs.Contains(name)
-                ? Refuse(ErrorCode.KafkaStorageError, "that is offline")
+                ? Refuse(ErrorCode.KafkaStorageError, "that log folder is offline")
                 : Refuse(ErrorCode.LogDirNotFound, "that isn't in log.dirs");
         if (host.Find(id) is { } partition) return Begin(partition, target);
         folders.Prefer(id, target);

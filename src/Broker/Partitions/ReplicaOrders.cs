@@ -26,19 +26,18 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
 
     public async ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request)
     {
-        var (errands, logs) = (NewErrands(), new List<ReportedLog>());
+        var (errands, answers) = (NewErrands(), new LeaderAndIsrAnswers(host, folders));
         var givenIn = request.BrokerEpoch < 0 ? cluster.RoleEpoch : new(request.BrokerEpoch);
         var results =
             from topic in request.Topics
             from order in topic.Partitions
             let id = new PartitionId(topic.Name, order.Index)
             select errands.Add(id, new PartitionError { Topic = topic.Name, Index = order.Index },
-                result => result.Error = Answer(id, order, ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn), logs),
+                result => result.Error = answers.Of(id, order, ApplyLeaderAndIsr(id, topic.TopicId, order, givenIn)),
                 needsAllFolders: () => host.Find(id) is not { } old
                     || host.Replica.IsOfEarlierTopic(old.TopicId, topic.TopicId.ToTopicUuid(), order.IsNew));
-        var response = new LeaderAndIsrResponse { Partitions = [.. results] };
-        response.Logs = [.. await errands.RunAsync(logs).ConfigureAwait(false)];
-        return response;
+        PartitionError[] partitions = [.. results];
+        return answers.ResponseWith(await errands.RunAsync(partitions).ConfigureAwait(false));
     }
 
     public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request)
@@ -89,6 +88,9 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             Stop(id, new() { LeaderEpoch = -1, Delete = true });
         }
     }
+
+    /// <summary>Whether a deletion may have missed a log, because its directory is offline.</summary>
+    public bool HasOfflineDirs => !folders.OfflineDirs.IsEmpty;
 
     public void FollowSettings(string[]? topics)
     {
@@ -162,7 +164,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             else logger.LogWarning("{File} is damaged, so the broker takes the controller's word for the topic's id",
                 Path.Combine(old.Log.Root, old.Log.Folder, PartitionMetadata.Name));
         }
-        if (host.Find(id) is null && !order.IsNew && folders.Offline.Contains(id)) return ErrorCode.KafkaStorageError;
+        if (host.Find(id) is null && folders.Offline.Contains(id)) return ErrorCode.KafkaStorageError;
         if (host.Find(id) is null && !folders.HasRoomForLogs) return RefuseNewLog(id);
         if ((host.Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
         partition.DropEndedRole();
@@ -174,42 +176,6 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         return (ErrorCode)partition.TakeOrder(
             new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
     }
-
-    /// <summary>Returns the answer to a command that the replica has obeyed or refused.</summary>
-    /// <param name="logs">Gets the replica's log if the controller may need it to choose a leader.</param>
-    private ErrorCode Answer(PartitionId id, LeaderAndIsrPartition order, ErrorCode result, List<ReportedLog> logs)
-    {
-        var partition = host.Find(id);
-        host.Statistics.RefusedLeads.Note(id,
-            order.Leader == cluster.Self.Value && partition?.State.Lead is null ? result : ErrorCode.None);
-        if (partition is null) return result;
-        if (NeedsLogs(order, result, partition.State)) logs.Add(ReportOf(partition));
-        return result == ErrorCode.None && ShouldLeaveIsr(partition, order) ? ErrorCode.KafkaStorageError : result;
-    }
-
-    [Rule("CTRL-DISK-2"), Rule("CTRL-DISK-3")]
-    private static bool NeedsLogs(LeaderAndIsrPartition order, ErrorCode result, ReplicaState replica) =>
-        result == ErrorCode.StaleControllerEpoch
-        || (result == ErrorCode.None && order.Isr is [] && replica.Partition?.Leader == BrokerId.None);
-
-    /// <summary>A replica on a full disk would hold up the others. A storage error makes the controller remove it.
-    /// </summary>
-    [Rule("LIMIT-DISK-11")]
-    private bool ShouldLeaveIsr(HostedPartition partition, LeaderAndIsrPartition order) =>
-        partition.IsDiskFull && order.Isr.Length > 1 && order.Isr.Contains(cluster.Self.Value);
-
-    private static ReportedLog ReportOf(HostedPartition partition) => new()
-    {
-        Topic = partition.Id.Topic,
-        Index = partition.Id.Partition,
-        Start = partition.State.Log.Start,
-        End = partition.State.Log.End,
-        LostBelow = partition.State.IsIncomplete ? partition.LostBelow : 0,
-        IsIncomplete = partition.State.IsIncomplete,
-        KnownEpoch = partition.State.EnteredEpoch.Value,
-        Epochs = [.. partition.State.Log.Epochs.Entries.Select(entry =>
-            new ReportedEpoch { Epoch = entry.Epoch.Value, StartOffset = entry.StartOffset })],
-    };
 
     /// <summary>
     /// Stops the replica of a deleted topic that had the same name, and renames its folder as stray, so that the

@@ -14,5 +14,5 @@ internal sealed class SteadyClock(IClock clock)
 
     /// <summary>How far the machine's date has moved ahead of this one. A small difference counts as none, so that a
     /// time is normally read back exactly as it was stored.</summary>
-    public long BehindMs => clock.WallMs - NowMs is var ms && Math.Abs(ms) >= NoticeableMs ? ms : 0;
+    public long WallOffsetMs => clock.WallMs - NowMs is var ms && Math.Abs(ms) >= NoticeableMs ? ms : 0;
 }

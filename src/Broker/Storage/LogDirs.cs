@@ -26,7 +26,7 @@ internal sealed class LogDirs : IDisposable
         _disks = Pools is [] ? [.. Watched] : [.. Pools.Zip(Watched, (pool, disk) => pool.Over(disk))];
     }
 
-    public NodeDisks Disks { get; init; } = NodeDisks.Unchecked;
+    public FolderStates States { get; init; } = FolderStates.Unchecked;
 
     public IReadOnlyList<WatchedDisk> Watched { get; }
 
@@ -84,6 +84,21 @@ internal sealed class LogDirs : IDisposable
         }
     }
 
+    /// <summary>Returns whether a running broker has a directory. This works on a full disk too.</summary>
+    public static bool IsInUse(IDisk disk)
+    {
+        try
+        {
+            if (!disk.Exists(LockFile)) return false;
+            using var held = disk.TryLock(LockFile);
+            return held is null;
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            return false;       // The lock was free, and only the process id didn't fit into its file.
+        }
+    }
+
     /// <summary>Returns the broker and the cluster to which the directories belong, or null if all are new.</summary>
     /// <exception cref="UserError">The directories belong to different brokers or clusters.</exception>
     public MetaProperties? ReadMeta()
@@ -125,14 +140,14 @@ internal sealed class LogDirs : IDisposable
     }
 
     /// <summary>Notes in each directory which others are in use. The ledgers must already hold what was lost with a
-    /// missing directory, because the next start won't miss it. An offline one stays in use, since nothing is written
-    /// elsewhere in its place.</summary>
+    /// missing directory, because the next start won't miss it. An offline one stays listed, so that its logs are
+    /// trusted when it returns.</summary>
     [Rule("LOG-DIR-2")]
     public void Remember()
     {
         if (ReadMeta() is { ClusterId: { } cluster } meta) Join(meta.BrokerId, cluster);
         if (Stored is [null]) return;
-        var absent = Disks.Offline.IsEmpty ? [] : Stored.SelectMany(set => set?.Members ?? []);
+        var absent = States.Offline.IsEmpty ? [] : Stored.SelectMany(set => set?.Members ?? []);
         var all = string.Join(',', Ids.Union(absent).Order(StringComparer.Ordinal));
         // New directories come last. Otherwise, after a crash, the others would seem to have forgotten them.
         foreach (var at in Enumerable.Range(0, _disks.Length).OrderBy(at => Stored[at]?.Own != Ids[at]))

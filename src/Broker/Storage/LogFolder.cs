@@ -49,10 +49,10 @@ public sealed partial class LogFolder
     public bool HasRoomForLogs => _disk.HasRoomForFiles;
 
     /// <summary>Null if nobody watches the disk's free space.</summary>
-    internal FolderRoom? Room { get; set; }
+    internal DiskReserve? Reserve { get; set; }
 
-    /// <inheritdoc cref="FolderRoom.IsFull"/>
-    internal bool IsFull => Room is { IsFull: true };
+    /// <inheritdoc cref="DiskReserve.IsFull"/>
+    internal bool IsFull => Reserve is { IsFull: true };
 
     /// <summary>Creates an empty log for a partition.</summary>
     /// <param name="isNew">Whether the partition itself is new, so that no records can be missing.</param>

@@ -14,8 +14,9 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     /// <inheritdoc cref="LogFolder.TailKept"/>
     public bool TailKept => folders[0].TailKept;
 
-    /// <inheritdoc cref="LogFolder.Lost"/>
-    public LostLogs Lost => new([.. folders.SelectMany(folder => folder.Lost.Partitions).Distinct().Order()]);
+    /// <summary>The partitions whose logs have lost records. An offline directory may come back, so it loses none.
+    /// </summary>
+    public LostLogs Lost => new([.. folders.SelectMany(folder => folder.Lost.Partitions).Except(Offline).Order()]);
 
     public IEnumerable<KeyValuePair<PartitionId, PartitionLog>> Logs => folders.SelectMany(folder => folder.Logs);
 
@@ -38,10 +39,11 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     {
         var folders = Open(dirs.Surveys, clock, settingsOf, bootId, log, assigned);
         dirs.Remember();
-        foreach (var folder in folders.All) folder.Room = dirs.Disks.RoomOf(folder.Name);
-        folders.OfflineDirs = [.. dirs.Disks.Offline.Select(one => one.Root)];
-        if (!folders.OfflineDirs.IsEmpty)
-            folders.Offline = [.. folders.Lost.Partitions.Where(partition => folders.HomeOf(partition) is null)];
+        foreach (var folder in folders.All) folder.Reserve = dirs.States.ReserveIn(folder.Name);
+        if (dirs.States.Offline is not [_, ..] offline) return folders;
+        folders.OfflineDirs = [.. offline.Select(one => one.Root)];
+        folders.Offline = [.. offline.SelectMany(one => one.Partitions).Concat(folders.Lost.Partitions)
+            .Where(partition => folders.HomeOf(partition) is null)];
         return folders;
     }
 

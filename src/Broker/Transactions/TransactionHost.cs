@@ -48,7 +48,7 @@ internal sealed class TransactionHost
     /// <summary>Returns the state of each coordinator, by partition. Any thread can call this method.</summary>
     public Task<TransactionsReport> ReportAsync() => Loop.Ask(() =>
         new TransactionsReport(_partitions.All.ToImmutableSortedDictionary(p => p.Key, p => p.Value.State), Completed,
-            Loop.NowMs, Loop.BehindMs));
+            Loop.NowMs, Loop.WallOffsetMs));
 
     public void Reply(Reply reply) => _partitions.Answer(reply.Token, reply);
 
@@ -90,7 +90,7 @@ internal sealed class TransactionHost
 
 /// <summary>The coordinators of a broker at one moment, by partition of <c>__transaction_state</c>.</summary>
 internal sealed record TransactionsReport(ImmutableSortedDictionary<int, TransactionsState> Coordinators,
-    (long Committed, long Aborted) Completed, long NowMs, long BehindMs)
+    (long Committed, long Aborted) Completed, long NowMs, long WallOffsetMs)
 {
     /// <summary>The transactional ids of the coordinators that have read their logs.</summary>
     public IEnumerable<(string Id, Transaction Transaction)> All =>

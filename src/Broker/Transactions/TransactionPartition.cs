@@ -56,10 +56,10 @@ internal sealed class TransactionPartition(
     {
         for (var (first, end) = (0, 0); first < stores.Length; first = end)
         {
-            var (batch, behindMs) = (new BatchBuilder(InitialBatchBytes), _loop.BehindMs);
+            var (batch, offsetMs) = (new BatchBuilder(InitialBatchBytes), _loop.WallOffsetMs);
             for (; end < stores.Length && batch.Length < FullBatchBytes; end++)
-                TransactionRecords.Add(batch, RecordTimes.Shifted(stores[end].Record, behindMs),
-                    _loop.NowMs + behindMs, host.WritesFlexible());
+                TransactionRecords.Add(batch, RecordTimes.Shifted(stores[end].Record, offsetMs),
+                    _loop.NowMs + offsetMs, host.WritesFlexible());
             Append(batch, stores[first..end]);
         }
         foreach (var (id, value) in stores.Select(store => store.Record))
@@ -102,7 +102,7 @@ internal sealed class TransactionPartition(
 
     private void RunLoad(int epoch) => _loop.Load(_id, epoch,
         (bytes, unknown, malformed) => Take(new TransactionsRead(epoch,
-            RecordTimes.Shifted(TransactionRecords.Read(bytes, unknown, malformed), -_loop.BehindMs))),
+            RecordTimes.Shifted(TransactionRecords.Read(bytes, unknown, malformed), -_loop.WallOffsetMs))),
         () =>
         {
             Take(new LoadFinished(epoch));

@@ -72,9 +72,9 @@ internal sealed partial class BroadcastLoop
         if (!s.Durable.HasPast && withPast.Count == 0)
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
-        if (members.Voters.Count == 1 && s.Durable.Founders is null && s.Durable.History.Last == Zxid.Zero)
-            return $"Stop this server, and restore the files snapshot.* and log.* in its folder '{StorageNames.Folder}'"
-                + " from a backup. To begin anew without any data, move that folder aside instead";
+        if (members.Voters.Count == 1 && s.Durable.History.Last == Zxid.Zero)
+            return $"Stop this server, move its folder '{StorageNames.Folder}' aside, and put only a backup's files "
+                + "snapshot.* and log.* into a new one. Without them, it begins anew with no data";
         var unlisted = members.Voters.All(Rules.Configured.Has) ? ""
             : ", even if the server.N lines no longer list them, since only a majority can remove a voter";
         if (s.Durable.AcceptedEpoch > 0) withPast.Add(self);

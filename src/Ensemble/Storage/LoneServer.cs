@@ -19,12 +19,12 @@ internal static class LoneServer
     public static bool TryAcceptLoss(IDisk disk, string missing, ILogger log)
     {
         var history = HistoryIn(disk, log);
-        if (history.Last == Zxid.Zero || history.Members is not null) return false;
+        if (history.Last == Zxid.Zero || history.Members is { IsJoint: true } or { Voters.Count: > 1 }) return false;
 
         var epoch = Math.Max(history.Last.Epoch, Math.Max(
             Recovery.EpochIn(disk, StorageNames.AcceptedEpoch), Recovery.EpochIn(disk, StorageNames.CurrentEpoch)));
-        log.LogError("data is missing in {Folder}: {What}. No other server has a copy, so this one serves its "
-            + "snapshot and log, which end with {Last}. Any later writes are lost", disk.Root, missing, history.Last);
+        log.LogError("data is missing in {Folder}: {What}. No other server has a copy, so this one serves what "
+            + "it has, up to zxid {Last}. Any later writes are lost", disk.Root, missing, history.Last);
         disk.Delete(StorageNames.Committed);
         LogEnd.Forget(disk);
         EpochFile.Write(disk, StorageNames.AcceptedEpoch, epoch);
@@ -34,7 +34,9 @@ internal static class LoneServer
 
     private static History HistoryIn(IDisk disk, ILogger log)
     {
-        if (Recovery.Zxids(disk, "log.").Count + Recovery.Zxids(disk, "snapshot.").Count == 0) return History.Empty;
+        var (logs, snapshots) = (Recovery.Zxids(disk, "log."), Recovery.Zxids(disk, "snapshot."));
+        if (logs.Count + snapshots.Count == 0) return History.Empty;
+        if (snapshots is [.., var newest]) SetAsideCovered(disk, logs, newest);
         try
         {
             var (history, last, _) = Recovery.ReadHistory(disk, synced: default, log);
@@ -44,8 +46,24 @@ internal static class LoneServer
         catch (MissingDataException e)
         {
             throw new UserError($"data is missing in {disk.Root}: {e.Message}. No other server has a copy, and nothing "
-                + "was changed. Restore that file. To give up all transactions from there on instead, move the file "
-                + $"and all later {StorageNames.LogPrefix}* away");
+                + "was deleted. Restore the missing file. To give up all transactions from the gap on instead, move "
+                + $"the files {StorageNames.LogPrefix}* after it away");
+        }
+    }
+
+    /// <summary>A gap among the log files that a snapshot contains does no harm, once those before it are gone.
+    /// </summary>
+    private static void SetAsideCovered(IDisk disk, List<Zxid> logs, Zxid snapshot)
+    {
+        try
+        {
+            Recovery.LogFiles(disk);
+        }
+        catch (MissingDataException)
+        {
+            var covered = logs.Where(first => first.Value <= snapshot.Value + 1).SkipLast(1);
+            foreach (var name in covered.Select(LogFile.NameOf)) disk.Rename(name, name + ".incomplete");
+            disk.FlushFolder(StorageNames.Folder);
         }
     }
 }

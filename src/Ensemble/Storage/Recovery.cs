@@ -63,12 +63,12 @@ public static class Recovery
         if (accepted is { Epoch: > 0, HasVote: true } && Zxids(disk, "log.").Count == 0)
             throw new MissingDataException("there is no log");
         var (history, last, snapshotBytes) = ReadHistory(disk, LogEnd.Read(disk) ?? default, log);
-        var hasOwnEpochs = accepted is (var promised, HasVote: true)
+        var epochsMatchLog = accepted is (var promised, HasVote: true)
             && current?.Epoch >= history.Last.Epoch && current?.Epoch <= promised;
-        if (!hasPeers && history.Last > Zxid.Zero && !hasOwnEpochs)
+        if (!hasPeers && history.Last > Zxid.Zero && !epochsMatchLog)
         {
             last.Dispose();
-            throw new MissingDataException("the files acceptedEpoch and currentEpoch of this log aren't there");
+            throw new MissingDataException("acceptedEpoch or currentEpoch is missing, or doesn't fit the log");
         }
         if (history.Members is { } changed && FoundersFile.Read(disk) is null)
             FoundersFile.Write(disk, changed.Founders);     // A snapshot can be ahead of the log.

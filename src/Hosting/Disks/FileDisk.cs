@@ -120,9 +120,17 @@ public sealed class FileDisk : IDisk, IDisposable
             return null;
         }
 
-        RandomAccess.SetLength(handle, 0);
-        RandomAccess.Write(handle, Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"), 0);
-        return handle;
+        try
+        {
+            RandomAccess.SetLength(handle, 0);
+            RandomAccess.Write(handle, Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"), 0);
+            return handle;
+        }
+        catch (IOException)
+        {
+            handle.Dispose();
+            throw;
+        }
     });
 
     /// <inheritdoc/>

@@ -62,6 +62,8 @@ public partial class Controller
             Suspects = view.Suspects.Remove(id),
             Lost = view.Lost.Remove(id),
             Extents = view.Extents.Remove(id),
+            Full = view.Full.Remove(id),
+            Offline = view.Offline.Remove(id),
             NeedsNewEpoch = view.NeedsNewEpoch || view.State?.Leader == id,
         });
         return Done(QueueBrokerList(concerned), new DisconnectBroker(id));

@@ -39,7 +39,7 @@ public partial class Controller
     /// </summary>
     private bool NeedsLeader(ControllerState s, PartitionId id, PartitionView view) => view.State is { } state
         && (view.NeedsNewEpoch || !KeepsLeader(s, view, state, state.Isr.Except(view.Suspects))
-            || PassedOver(s, id, view).Contains(state.Leader));
+            || PassedOver(s, id, view).Contains(state.Leader) || Disabled(s, view).Contains(state.Leader));
 
     /// <summary>
     /// Returns the pending partitions whose election this input may have made necessary or possible. Scanning all

@@ -8,11 +8,18 @@ public partial class Controller
     /// </summary>
     private const int MaxMissedEpochs = 10_000;
 
+    /// <summary>A coordinator that has forgotten a producer's epoch gives it out again, and partitions then drop new
+    /// records as duplicates. So only an operator may accept a loss in this topic.</summary>
+    private const string TransactionLog = "__transaction_state";
+
     /// <summary>Returns whether a replica knows a later leader epoch than the stored one. That happens only if the
     /// stored state is from a backup.</summary>
     [Rule("CTRL-DISK-3")]
     internal static bool ShowsRestore(PartitionAnswer answer, PartitionView? view) =>
         (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is > 0 and <= MaxMissedEpochs;
+
+    private static ControllerState NoteLogs(ControllerState s, LeaderAndIsr sent, Answered m) =>
+        NoteExtents(DistrustRestored(s, m), sent, m);
 
     /// <summary>A restored ISR may name replicas that have fallen behind since, so all of them leave it. That raises
     /// the leader epoch, and the replicas' answers repeat this step until it has passed theirs.</summary>
@@ -43,11 +50,17 @@ public partial class Controller
     /// <summary>Returns the replica whose log contains those of all the others, once all have reported. A log that
     /// is gone altogether may be on a disk that isn't mounted, so it may be the best.</summary>
     [Rule("CTRL-DISK-2")]
-    private static BrokerId? WithAllThatIsLeft(PartitionView view, ImmutableArray<BrokerId> live) =>
-        live.Length == view.Replicas.Length && BestLog(view, live) is { } best
-        && live.All(r => !view.Extents[r].IsGone && view.Extents[best].Contains(view.Extents[r]))
+    private static BrokerId? ContainingAllOthers(PartitionId id, PartitionView view, ImmutableArray<BrokerId> live) =>
+        id.Topic != TransactionLog && live.Length == view.Replicas.Length && BestLog(view, live) is { } best
+        && !view.Extents.Values.Any(log => log.HasLostAllRecords)
+        && live.All(other => other == best || view.Extents[best].Contains(view.Extents[other]))
             ? best
             : null;
+
+    /// <summary>Returns the replica that an unclean election takes if nothing recommends any.</summary>
+    [Rule("CTRL-LEAD-4")]
+    private static BrokerId LeastDamaged(PartitionView view, ImmutableArray<BrokerId> live) => BestLog(view, live)
+        ?? live.MinBy(r => view.Lost.Contains(r) || view.Extents.GetValueOrDefault(r) is { IsIncomplete: true });
 
     /// <summary>Returns the live replica that has the latest records, and among those the most. Returns null unless
     /// all live replicas have reported.</summary>

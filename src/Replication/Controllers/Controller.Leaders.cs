@@ -181,9 +181,8 @@ public partial class Controller
             ?? (isr.IsEmpty && sure.IsEmpty ? First(live, elr.IsEmpty ? lastKnown : elr) : null);
         if (clean is { } leader) return leader;
         if (live.IsEmpty) return BrokerId.None;
-        if (!view.WantsUnclean && !AllowsUnclean(s, id.Topic)) return WithAllThatIsLeft(view, live) ?? BrokerId.None;
-        return lastResort ?? BestLog(view, live)
-            ?? (live.RemoveAll(view.Lost.Contains) is [var other, ..] ? other : live[0]);
+        if (view.WantsUnclean || AllowsUnclean(s, id.Topic)) return lastResort ?? LeastDamaged(view, live);
+        return ContainingAllOthers(id, view, live) ?? BrokerId.None;
     }
 
     private static BrokerId? First(ImmutableArray<BrokerId> replicas, BrokerSet among)

@@ -312,7 +312,9 @@ public partial class Controller
     }
 
     private ControllerState DoubtingPassedOver(ControllerState s, PartitionId id, PartitionView view) =>
-        PassedOver(s, id, view) is { IsEmpty: false } passed ? s with { Doubted = s.Doubted.Union(passed) } : s;
+        PassedOver(s, id, view).Union(Disabled(s, view)) is { IsEmpty: false } passed
+            ? s with { Doubted = s.Doubted.Union(passed) }
+            : s;
 
     private static bool Complains(ControllerState s, BrokerId follower, BrokerId leader) =>
         follower != leader && s.Reach.Complaints.TryGetValue(follower, out var named) && named.Contains(leader);

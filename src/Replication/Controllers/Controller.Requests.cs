@@ -220,7 +220,7 @@ public partial class Controller
         return request switch
         {
             StopReplica stop => Done(AfterStopReplica(next, m, stop)),
-            LeaderAndIsr sent => Done(NoteExtents(DistrustRestored(AfterLeaderAndIsr(next, m), m), sent, m)),
+            LeaderAndIsr sent => Done(NoteLogs(NoteFolders(AfterLeaderAndIsr(next, m), m), sent, m)),
             _ => Done(next),
         };
     }
@@ -250,9 +250,9 @@ public partial class Controller
     [Rule("CTRL-REBOOT-3")]
     protected virtual ControllerState AfterLeaderAndIsr(ControllerState s, Answered m)
     {
-        foreach (var (id, error) in m.Partitions)
+        foreach (var answer in m.Partitions)
         {
-            if (error != ErrorCode.KafkaStorageError) continue;
+            if (answer is not (var id, ErrorCode.KafkaStorageError) { Folder: FolderState.Working }) continue;
             if (!s.Partitions.TryGetValue(id, out var view) || view.State is not { } state) continue;
             var next = view.IsWriting ? StateInFlight(s, id) ?? state : state;
             var eligible = next.Isr.Union(next.Elr).Except(view.Suspects);

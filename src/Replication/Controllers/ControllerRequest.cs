@@ -112,6 +112,8 @@ public readonly partial record struct PartitionAnswer(PartitionId Partition, Err
     /// <summary>The replica's records, if the command had neither a leader nor an ISR, or too old an epoch.</summary>
     internal LogExtent? Extent { get; init; }
 
+    internal FolderState Folder { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{Partition} {Error}" + (Extent is null ? "" : $" with {Extent}");
 }

@@ -105,7 +105,7 @@ public sealed partial record ReportNoCandidate(PartitionId Partition, ImmutableA
 internal sealed partial record ReportIncompleteLeader(PartitionId Partition, BrokerId Leader, LogExtent Log) : Effect
 {
     /// <inheritdoc/>
-    public override string ToString() => $"{Leader} leads {Partition} with only the {Log}";
+    public override string ToString() => $"{Leader} leads {Partition} with only {Log}";
 }
 
 /// <summary>Makes the broker log an error: no controller can be elected, because the stored controller epoch can't be

@@ -13,22 +13,19 @@ internal sealed partial record LogExtent(
     long Start, long End, LeaderEpochs Epochs, long LostBelow, bool IsIncomplete, LeaderEpoch KnownEpoch)
     : IFingerprinted
 {
-    public bool IsGone => IsIncomplete && End == 0;
+    public bool HasLostAllRecords => IsIncomplete && End == Start;
 
     public LeaderEpoch LastEpoch => Epochs.TruncateTo(End).Last;
 
-    private bool LacksOldestSegments => LostBelow > 0 && LostBelow == Start;
-
-    /// <summary>Returns whether another replica loses nothing by becoming a copy of this one. Records that retention
-    /// has deleted here don't count. Neither do the oldest ones if both logs lack their oldest segments, because an
-    /// operator who frees full disks doesn't stop at the same record on each.</summary>
+    /// <summary>Returns whether another replica loses nothing by becoming a copy of this one, apart from records that
+    /// retention has deleted here.</summary>
     /// <remarks>Two logs that have the same leader epoch at one offset agree up to that offset.</remarks>
     [Rule("CTRL-DISK-2")]
     public bool Contains(LogExtent other) =>
-        (other.Start >= LostBelow || (LacksOldestSegments && other.LacksOldestSegments))
-        && other.End <= End
+        other.Start >= LostBelow && other.End <= End
         && (other.End <= Math.Max(Start, other.Start) || Epochs.TruncateTo(other.End).Last == other.LastEpoch);
 
     /// <inheritdoc/>
-    public override string ToString() => $"offsets {Start} to {End}" + (LostBelow > Start ? " with a gap" : "");
+    public override string ToString() =>
+        $"start offset {Start} and end offset {End}" + (LostBelow > Start ? $", and a gap below {LostBelow}" : "");
 }

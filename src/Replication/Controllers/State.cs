@@ -72,6 +72,12 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     internal ImmutableSortedDictionary<BrokerId, LogExtent> Extents { get; init; } =
         ImmutableSortedDictionary<BrokerId, LogExtent>.Empty;
 
+    /// <summary>The replicas whose last answer has said that their disk is full.</summary>
+    internal BrokerSet Full { get; init; } = BrokerSet.Empty;
+
+    /// <summary>The replicas whose last answer has said that their log directory is offline.</summary>
+    internal BrokerSet Offline { get; init; } = BrokerSet.Empty;
+
     /// <summary>The replicas that haven't confirmed the deletion of their data yet. The set is empty unless the
     /// partition is being deleted.</summary>
     public BrokerSet Undeleted { get; init; } = BrokerSet.Empty;

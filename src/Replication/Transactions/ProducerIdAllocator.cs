@@ -18,7 +18,7 @@ internal sealed partial record ReservationRead(long LastId, int Version) : Produ
 {
     /// <summary>How long ago the znode was written, if the ensemble may have been restored from a backup since.
     /// Otherwise 0.</summary>
-    public long UnaccountedMs { get; init; }
+    public long MsSinceLastReservation { get; init; }
 }
 
 /// <summary>The ensemble has confirmed a <see cref="WriteReservation"/>.</summary>
@@ -61,7 +61,7 @@ internal class ProducerIdAllocator(int blockSize)
     [Rule("REPL-IDEM-7"), Rule("REPL-IDEM-10")]
     protected virtual Step OnReservationRead(ProducerIdBlock s, ReservationRead i)
     {
-        var lastUsed = i.LastId + i.UnaccountedMs * blockSize;
+        var lastUsed = i.LastId + i.MsSinceLastReservation * blockSize;
         return new(s, [new WriteReservation(lastUsed + 1, lastUsed + blockSize, i.Version)]);
     }
 

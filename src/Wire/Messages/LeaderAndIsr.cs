@@ -122,12 +122,32 @@ public sealed class LeaderAndIsrResponse : Message, IMessage<LeaderAndIsrRespons
     /// than the replica's. This project adds the field as a tagged field, which other implementations ignore.</summary>
     internal ReportedLog[] Logs = [];
 
+    /// <summary>The partitions whose log directory is full or offline, in another tagged field of ours.</summary>
+    internal ReportedFolder[] Folders = [];
+
     public static Layout<LeaderAndIsrResponse> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
         { Array(PartitionError.Layout), m => ref m.Partitions, "0-4" },
         { Array(LeaderAndIsrTopicResult.Layout), m => ref m.Topics, "5+" },
         { Array(ReportedLog.Layout), m => ref m.Logs, "4+", 100 },
+        { Array(ReportedFolder.Layout), m => ref m.Folders, "4+", 101 },
+    };
+}
+
+internal sealed class ReportedFolder
+{
+    public string Topic = "";
+    public int Index;
+
+    /// <summary>Otherwise its disk is full.</summary>
+    public bool IsOffline;
+
+    public static Layout<ReportedFolder> Layout { get; } = new()
+    {
+        { Text, m => ref m.Topic },
+        { Int, m => ref m.Index },
+        { Bool, m => ref m.IsOffline },
     };
 }
 

@@ -84,7 +84,7 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
                 (this with { Reached = Reached | Overtaken }).Take(at, new ReservationFailed(w.FirstId, w.LastId)),
             _ => Take(at, new ReservationRead(_znode.LastId, _znode.Version)
             {
-                UnaccountedMs = _isRestored ? _nowMs - _znode.WrittenMs : 0,
+                MsSinceLastReservation = _isRestored ? _nowMs - _znode.WrittenMs : 0,
             }),
         };
     }
@@ -119,7 +119,8 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
         {
             GiveProducerId give => give.Id == left.Next && left.Next < left.End,
             WriteReservation w => input is ReservationRead read && w.Version == read.Version
-                && (read.UnaccountedMs > 0 || w.FirstId == read.LastId + 1) && w.LastId + 1 - w.FirstId == BlockSize,
+                && (read.MsSinceLastReservation > 0 || w.FirstId == read.LastId + 1)
+                && w.LastId + 1 - w.FirstId == BlockSize,
             _ => effect is ReadReservation && input is not ReservationRead && left.Next == left.End,
         };
         var next = this with

@@ -43,6 +43,19 @@ public sealed class LoneServerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_standalone_server_needs_no_log_file_that_its_snapshot_contains()
+    {
+        await Write("old", 0, Znodes, "snapCount=20");
+        var logs = Files("old", "log.*").OrderBy(file => Convert.ToInt64(file.Split('.')[^1], 16)).ToList();
+        Assert.True(logs.Count > 3);
+        File.Delete(logs[1]);
+
+        await using var server = new ConfiguredServer(_folder.At("old"));
+
+        await AssertServes(server, Znodes);
+    }
+
+    [Fact]
     public async Task A_standalone_server_refuses_a_history_with_a_gap_and_changes_nothing()
     {
         await Fill("old");
@@ -52,7 +65,7 @@ public sealed class LoneServerTests : IDisposable
 
         var refusal = Assert.Throws<UserError>(() => new ConfiguredServer(_folder.At("old")));
 
-        Assert.Contains("Restore that file", refusal.Message);
+        Assert.Contains("Restore the missing file", refusal.Message);
         Assert.Equal(files, before);
     }
 
@@ -72,9 +85,9 @@ public sealed class LoneServerTests : IDisposable
         return await Write(folder, Znodes - 1, 1);
     }
 
-    private async Task<long> Write(string folder, int first, int count)
+    private async Task<long> Write(string folder, int first, int count, string setting = "snapCount=100")
     {
-        await using var server = new ConfiguredServer(_folder.At(folder), "snapCount=100");
+        await using var server = new ConfiguredServer(_folder.At(folder), setting);
         await using var client = await server.ConnectAsync();
         foreach (var n in Enumerable.Range(first, count)) await client.CreateAsync($"/n{n}", Blob.None);
         return (await client.GetDataAsync($"/n{first + count - 1}")).Stat.Czxid;

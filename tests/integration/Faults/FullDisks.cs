@@ -119,10 +119,34 @@ public sealed class FullDisks
 
         await follower.WaitForOutputAsync("is full, so its partitions take no records");
         Assert.Equal(ErrorCode.None, await ProduceAt(all.Port, "t"));
-        Assert.Equal(1, Assert.Single(await IsrOf(all.Port)));
+        await Operator.Until(async () => await IsrOf(all.Port) is [1]);
         await Run($"kafka-configs --alter --add-config retention.bytes=1000000 {tool}");
         await follower.WaitForOutputAsync("has room again");
         await Operator.Until(async () => (await IsrOf(all.Port)).Length == 2);
+    }
+
+    [SmallDiskFact, Trait("Rule", "CTRL-DISK-4")]
+    public async Task A_leader_on_a_full_disk_hands_over_once_a_follower_has_room_again()
+    {
+        using SmallDisk one = new(megabytes: 32), two = new(megabytes: 32);
+        await using var all = await OneBroker.StartEnsembleAsync([]);
+        one.Fill(27);
+        two.Fill(27);
+        int[] ports = [Ports.Free(), Ports.Free()];
+        await using ServerProcess first = Start(1, one), second = Start(2, two);
+        await first.WaitForBrokerAsync(ports[0]);
+        await second.WaitForBrokerAsync(ports[1]);
+        await Run($"kafka-topics --create --topic t --replica-assignment 1:2 --bootstrap-server 127.0.0.1:{ports[0]}");
+        await Operator.Until(async () => (await IsrOf(ports[0])).Length == 1);
+        var follower = 3 - (await IsrOf(ports[0]))[0];
+
+        (follower == 1 ? one : two).Free();
+
+        await Operator.Until(async () => await ProduceAt(ports[follower - 1], "t") == ErrorCode.None);
+
+        ServerProcess Start(int id, SmallDisk disk) => ServerProcess.Start(["broker", "--check-invariants"], all.Folder,
+            ServerProcess.BrokerConfig(id, Directory.CreateDirectory($"{disk.Path}/data").FullName, ports[id - 1],
+                all.EnsembleAddress));
     }
 
     /// <summary>Starts a broker with one topic in each of its folders, and one record in each topic.</summary>
@@ -172,7 +196,9 @@ public sealed class FullDisks
     }
 
     private static async Task<int[]> IsrOf(int port) =>
-        (await ClusterProbe.Metadata($"127.0.0.1:{port}", ["t"], default))!.Topics[0].Partitions[0].Isr;
+        (await ClusterProbe.Metadata($"127.0.0.1:{port}", ["t"], default))?.Topics[0].Partitions is [var first]
+            ? first.Isr
+            : [];
 
     private static Task<KafkaConnection> Connect(int port) =>
         KafkaConnection.ConnectAsync(Reference.Hosting.TcpNetwork.Instance, "127.0.0.1", port, "test", default);

@@ -30,7 +30,18 @@ public sealed class Restores : ConfiguredCluster
 
         Assert.Equal(4, await NextOffset(broker));
         Assert.Contains(_warnings,
-            line => line.Contains("broker 1 leads with the best log, which has the offsets 0 to 4"));
+            line => line.Contains("broker 1 leads with what it has: start offset 0 and end offset 4"));
+    }
+
+    [Fact, Trait("Rule", "CTRL-DISK-2")]
+    public async Task A_sole_replica_that_lacks_a_segment_in_the_middle_leads()
+    {
+        await Fill(1);
+        RemoveSegments(1, 2);
+
+        Assert.Equal(Records, await NextOffset(await Start(1)));
+
+        Assert.Contains(_warnings, line => line.Contains("and a gap below 3"));
     }
 
     [Fact, Trait("Rule", "CTRL-DISK-2")]

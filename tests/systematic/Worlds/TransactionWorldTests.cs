@@ -105,7 +105,7 @@ public sealed class TransactionWorldTests
     private sealed class TrustsBackups(int size) : ProducerIdAllocator(size)
     {
         protected override Step<ProducerIdBlock, ProducerIdEffect> OnReservationRead(
-            ProducerIdBlock s, ReservationRead i) => base.OnReservationRead(s, i with { UnaccountedMs = 0 });
+            ProducerIdBlock s, ReservationRead i) => base.OnReservationRead(s, i with { MsSinceLastReservation = 0 });
     }
 
     private sealed class DoubtsNothing : TopicTracker

@@ -170,13 +170,16 @@ public sealed partial class ControllerHost
 
     private void Report(ReportNoCandidate report) =>
         _log.LogError("{Partition} has no leader, because each of its replicas [{Replicas}] may lack acknowledged "
-            + "records, or the ensemble's data is older than their logs. Once all of them run, the one whose log "
-            + "contains all the others takes over. {Advice}",
+            + "records, or the ensemble's data is older than their logs. {Outlook} {Advice}",
             report.Partition, string.Join(',', report.Replicas),
-            "If none does, or if a log is empty, you must choose. To restore lost files, stop their broker, copy the "
-            + $"folder {report.Partition} back into its log.dirs, and start it. To accept the loss, set "
-            + "unclean.leader.election.enable=true for the topic, or run: reference leader-election --bootstrap-server "
-            + $"HOST:PORT --election-type unclean --topic {report.Partition.Topic} "
+            report.Partition.Topic == Settings.InternalTopics.TransactionState
+                ? "After a loss in this topic, transactional producers need new transactional ids."
+                : "Once all replicas run, one whose log contains all the others takes over, unless a log is gone.",
+            "If it stays without a leader, restore the files or accept the loss. To restore them, stop their broker, "
+            + $"copy the folder {report.Partition} back into its log.dirs, and start it. To accept the loss, don't set "
+            + "unclean.leader.election.enable, which takes the first replica that starts. Start all that you can, "
+            + "stop those of an older release that have fewer records, and run: reference leader-election "
+            + $"--bootstrap-server HOST:PORT --election-type unclean --topic {report.Partition.Topic} "
             + $"--partition {report.Partition.Partition}");
 
     private void Run(Effect effect)
@@ -222,8 +225,8 @@ public sealed partial class ControllerHost
                 Report(report);
                 break;
             case ReportIncompleteLeader report:
-                _log.LogError("{Partition}: no replica is known to be intact, so broker {Broker} leads with the best "
-                    + "log, which has the {Log}. Any other acknowledged records are lost, and new ones may get their "
+                _log.LogError("{Partition}: no replica is known to be intact, so broker {Broker} leads with what it "
+                    + "has: {Log}. Any other acknowledged records are lost, and new ones may get their "
                     + "offsets", report.Partition, report.Leader, report.Log);
                 break;
             case CannotElect:

@@ -163,8 +163,13 @@ public static class ControllerMessages
             from partition in result.Partitions
             select new PartitionAnswer(new(topic.Name, partition.Index), (ControlError)partition.Error);
         var logs = response.Logs.ToLookup(log => new PartitionId(log.Topic, log.Index), ExtentOf);
-        return [.. response.Partitions.Select(Of).Concat(byId)
-            .Select(answer => answer with { Extent = logs[answer.Partition].FirstOrDefault() })];
+        var folders = response.Folders.ToLookup(folder => new PartitionId(folder.Topic, folder.Index),
+            folder => folder.IsOffline ? FolderState.Offline : FolderState.Full);
+        return [.. response.Partitions.Select(Of).Concat(byId).Select(answer => answer with
+        {
+            Extent = logs[answer.Partition].FirstOrDefault(),
+            Folder = folders[answer.Partition].FirstOrDefault(),
+        })];
     }
 
     private static LogExtent ExtentOf(ReportedLog log) => new(log.Start, log.End,

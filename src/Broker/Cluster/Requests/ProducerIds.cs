@@ -77,7 +77,8 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
         var (data, stat) = await client.GetDataAsync(Key.Path).ConfigureAwait(false);
         return new ReservationRead(((ReservedIds)ZnodeJson.Read(Key, data.Memory, stat.Version)).Last, stat.Version)
         {
-            UnaccountedMs = MayBeRestored(stat, client.LastZxid) ? Math.Abs(cluster.Clock.WallMs - stat.MtimeMs) : 0,
+            MsSinceLastReservation =
+                MayBeRestored(stat, client.LastZxid) ? Math.Abs(cluster.Clock.WallMs - stat.MtimeMs) : 0,
         };
     }
 

@@ -21,7 +21,7 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, Bro
     [Rule("LIMIT-DISK-12")]
     public async Task RunAsync(BrokerSettings configured)
     {
-        var (disks, settings) = NodeDisks.Check(configured, FileDisk.At);
+        var (disks, settings) = FolderStates.Check(configured, FileDisk.At);
         try
         {
             plan?.Format.Apply(settings);
@@ -30,15 +30,15 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, Bro
         catch (IOException e) when (e is not CorruptFileException && _hasStarted && settings.LogDirs.Length > 1)
         {
             if (!OperatingSystem.IsLinux() || stop.Token.IsCancellationRequested
-                || !NodeDisks.Check(configured, FileDisk.At).Disks.IsWorseThan(disks))
+                || !FolderStates.Check(configured, FileDisk.At).States.IsWorseThan(disks))
                 throw;
-            Screen.Error($"{e.Message}. Meanwhile this broker restarts itself, to serve its other folders");
+            Screen.Error($"this broker restarts itself to serve its other log folders, after this error: {e.Message}");
             Posix.Execute(Environment.ProcessPath!, Posix.OwnArguments);
             throw;
         }
     }
 
-    private async Task ServeAsync(BrokerSettings settings, NodeDisks disks)
+    private async Task ServeAsync(BrokerSettings settings, FolderStates disks)
     {
         using var diagnostics = settings.Node is { IsBroker: false } ? null : new BrokerDiagnostics(settings);
         await using var node = new KafkaNode(settings, TcpNetwork.Instance, FileDisk.At, new SystemClock(), loggers,
@@ -46,7 +46,7 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, Bro
                 diagnostics!.Observers)
             {
                 EnsembleNetwork = TcpNetwork.WithOwnThreads,
-                Disks = disks,
+                FolderStates = disks,
             });
         // Lock the folders first: if a node is started twice, that error is clearer than "admin port in use".
         node.Open();

@@ -74,6 +74,8 @@ public sealed class SmallCluster
 
         /// <summary>What the broker reports of each of its logs. An older release reports nothing.</summary>
         internal LogExtent? Log { get; set; }
+
+        internal FolderState Folder { get; set; }
     }
 
     public Node Active => Nodes.Values.Single(n => n.State.Phase == ControllerPhase.Active);
@@ -348,7 +350,11 @@ public sealed class SmallCluster
                 foreach (var order in m.Partitions)
                 {
                     var refused = CheckEpoch(broker, order.Partition, order.State.LeaderEpoch);
-                    answers.Add(new(order.Partition, refused) { Extent = order.State.Isr.IsEmpty ? broker.Log : null });
+                    answers.Add(new(order.Partition, refused)
+                    {
+                        Extent = order.State.Isr.IsEmpty ? broker.Log : null,
+                        Folder = broker.Folder,
+                    });
                     if (refused != ErrorCode.None) continue;
                     broker.Replicas[order.Partition] = order.State;
                     if (order.State.Leader != broker.Id) continue;

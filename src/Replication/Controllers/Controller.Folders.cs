@@ -1,0 +1,50 @@
+namespace Reference.Replication.Controllers;
+
+/// <summary>The state of the log directory that has a replica, as its broker reports it.</summary>
+internal enum FolderState
+{
+    Working,
+
+    /// <summary>The replica can be read, but takes no records.</summary>
+    Full,
+
+    /// <summary>The broker runs without the replica, whose log may come back as it was.</summary>
+    Offline,
+}
+
+/// <summary>The rules for replicas in log directories that are full or offline.</summary>
+public partial class Controller
+{
+    /// <summary>Returns the replicas that count as dead for a partition, although their brokers run. One on a full
+    /// disk leads for as long as the ISR has no better member, so that consumers can read.</summary>
+    [Rule("CTRL-DISK-4")]
+    internal static BrokerSet Disabled(ControllerState s, PartitionView view)
+    {
+        if (view.Full.IsEmpty || view.State is not { } state) return view.Offline;
+        var usable = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted).Except(view.Offline);
+        if (state.Isr.Except(view.Full).Except(view.Suspects).Any(usable.Contains))
+            return view.Offline.Union(view.Full);
+        return usable.Contains(state.Leader) ? view.Offline.Union(view.Full.Remove(state.Leader)) : view.Offline;
+    }
+
+    /// <summary>Each answer to LeaderAndIsr replaces what was known. A replica that has room again and rejoins the ISR
+    /// is removed once more, and its answer to that command ends its exclusion.</summary>
+    [Rule("CTRL-DISK-4")]
+    private static ControllerState NoteFolders(ControllerState s, Answered m)
+    {
+        foreach (var answer in m.Partitions)
+        {
+            if (!s.Partitions.TryGetValue(answer.Partition, out var view)) continue;
+            if (answer.Folder == FolderState.Working && view.Full.IsEmpty && view.Offline.IsEmpty) continue;
+            s = WithPartition(s with { ToCheck = s.ToCheck.Add(answer.Partition) }, answer.Partition,
+                With(m.Broker, answer.Folder));
+        }
+        return s;
+
+        static Func<PartitionView, PartitionView> With(BrokerId broker, FolderState folder) => view => view with
+        {
+            Full = folder == FolderState.Full ? view.Full.Add(broker) : view.Full.Remove(broker),
+            Offline = folder == FolderState.Offline ? view.Offline.Add(broker) : view.Offline.Remove(broker),
+        };
+    }
+}
