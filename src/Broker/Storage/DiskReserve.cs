@@ -15,16 +15,13 @@ internal sealed class DiskReserve
 
     private readonly TaskCompletionSource _spaceRecovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IDisk _disk;
-    private readonly long _bytes;
     private volatile bool _isFull, _isExhausted;
 
     /// <summary>Finds out whether the disk is full. This only reads.</summary>
     public DiskReserve(IDisk disk)
     {
         _disk = disk;
-        if (disk.Space is not var (total, usable)) return;
-        _bytes = Math.Min(MaxBytes, total / SmallDiskDivisor);
-        _isFull = usable < (disk.Exists(Name) ? _bytes : 2 * _bytes);
+        _isFull = disk.Space is var (_, usable) && usable < (disk.Exists(Name) ? 1 : 2) * Size;
     }
 
     public string Root => Path.TrimEndingDirectorySeparator(_disk.Root);
@@ -41,6 +38,9 @@ internal sealed class DiskReserve
     public string Trouble => $"the disk of {Root} is full, so its partitions take no records. Delete a topic, lower "
         + "its retention, or free other space. They then resume by themselves";
 
+    /// <summary>Zero until the folder exists, which at the first start is only after the constructor.</summary>
+    private long Size => _disk.Space is var (total, _) ? Math.Min(MaxBytes, total / SmallDiskDivisor) : 0;
+
     /// <summary>Frees the reserve of a full disk, unless a running broker has the folder.</summary>
     public void GiveUpIfFull()
     {
@@ -52,15 +52,16 @@ internal sealed class DiskReserve
     public async Task RunAsync(int fullFolders, IClock clock, ILogger log, CancellationToken closing)
     {
         if (IsFull) log.LogError("{Trouble}", Trouble);
-        while (IsFull && _disk.Space is var (_, usable) && usable < (fullFolders + 1) * _bytes)
+        var size = Size;
+        while (IsFull && _disk.Space is var (_, usable) && usable < (fullFolders + 1) * size)
         {
-            _isExhausted = usable < _bytes / 2;
+            _isExhausted = usable < size / 2;
             if (!await clock.TryDelay(CheckMs, closing).ConfigureAwait(false)) return;
         }
-        if (_bytes > 0)
+        if (size > 0)
         {
             using var file = _disk.Open(Name, create: true);
-            file.Reserve(0, _bytes);
+            file.Reserve(0, size);
         }
         if (IsFull) log.LogInformation("the disk of {Folder} has room again", Root);
         (_isFull, _isExhausted) = (false, false);
