@@ -117,9 +117,10 @@ public sealed partial class LogFolder
             _recoveryPointFile.Set(partition, flushed);
     }
 
-    internal void CompleteOpening(FolderSurvey found, Func<string, LogSettings> settingsOf)
+    internal void CompleteOpening(FolderSurvey found, Func<string, LogSettings> settingsOf, bool isAnotherOffline)
     {
         FindLost();
+        ReportLost(isAnotherOffline);
         RecoverCheckpoints();
         ApplyJournal(found, settingsOf);
         if (TailKept) MarkTailKept();
@@ -155,13 +156,13 @@ public sealed partial class LogFolder
         _lost.UnionWith(_ledger.Entries.Keys.Where(partition => !_logs.ContainsKey(partition)));
         _ledger.Flush();
         foreach (var log in _logs.Values) if (log.HasLostData) log.CutTails();
-        ReportLost();
     }
 
-    private void ReportLost()
+    /// <param name="isAnotherOffline">Whether an offline directory may hold the logs that are missing here.</param>
+    private void ReportLost(bool isAnotherOffline)
     {
         var missing = _lost.Where(partition => !_logs.ContainsKey(partition)).ToArray();
-        if (missing.Length > 0)
+        if (missing.Length > 0 && !isAnotherOffline)
         {
             var listed = string.Join(", ", missing.Take(MaxListed)) + (missing.Length > MaxListed ? ", …" : "");
             _log.LogError("{Folder}: the folders of {Count} partitions that its log-ledger lists are missing: "

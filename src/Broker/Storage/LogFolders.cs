@@ -37,7 +37,7 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     public static LogFolders Open(LogDirs dirs, IClock clock, Func<string, LogSettings> settingsOf, string? bootId,
         ILogger log, IReadOnlyCollection<PartitionId> assigned)
     {
-        var folders = Open(dirs.Surveys, clock, settingsOf, bootId, log, assigned);
+        var folders = Open(dirs.Surveys, clock, settingsOf, bootId, log, assigned, !dirs.States.Offline.IsEmpty);
         dirs.Remember();
         foreach (var folder in folders.All) folder.Reserve = dirs.States.ReserveIn(folder.Name);
         if (dirs.States.Offline is not [_, ..] offline) return folders;
@@ -49,7 +49,7 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
 
     [Rule("LOG-DIR-2"), Rule("LOG-RECOVER-4"), Rule("LOG-RECOVER-7")]
     public static LogFolders Open(IReadOnlyList<FolderSurvey> found, IClock clock, Func<string, LogSettings> settingsOf,
-        string? bootId, ILogger log, IReadOnlyCollection<PartitionId> assigned)
+        string? bootId, ILogger log, IReadOnlyCollection<PartitionId> assigned, bool isAnotherOffline = false)
     {
         foreach (var one in found) one.Disk.FlushFolder("");
         var interrupted = RecoverMoves(found);
@@ -75,7 +75,7 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
                 opened[to].TakeOver([.. to.Partitions.Where(from.Listed.Contains)], opened[from]);
         foreach (var one in found) opened[one].OpenLogs(one, settingsOf, faults);
         faults.ThrowIfAny();
-        foreach (var one in found) opened[one].CompleteOpening(one, settingsOf);
+        foreach (var one in found) opened[one].CompleteOpening(one, settingsOf, isAnotherOffline);
         return new([.. found.Select(one => opened[one])])
         {
             Interrupted = [.. interrupted.Select(move => (move.Partition, opened[move.Target]))],
