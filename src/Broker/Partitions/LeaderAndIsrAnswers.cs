@@ -1,6 +1,5 @@
 using Reference.Broker.Storage;
 using Reference.Replication;
-using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -22,7 +21,7 @@ internal sealed class LeaderAndIsrAnswers(HostedPartitions host, LogFolders fold
         if (partition?.IsDiskFull ?? folders.Offline.Contains(id))
             _folders.Add(new() { Topic = id.Topic, Index = id.Partition, IsOffline = partition is null });
         if (partition is null) return result;
-        if (NeedsLog(order, result, partition.State)) _logs.Add(LogOf(partition));
+        if (NeedsLog(order, result, partition)) _logs.Add(LogOf(partition));
 
         // Kafka's controller and older ones of ours remove a replica from the ISR only for this error.
         var holdsUpOthers = partition.IsDiskFull && order.Isr.Length > 1 && order.Isr.Contains(me);
@@ -33,9 +32,9 @@ internal sealed class LeaderAndIsrAnswers(HostedPartitions host, LogFolders fold
         new() { Partitions = partitions, Logs = [.. _logs], Folders = [.. _folders] };
 
     [Rule("CTRL-DISK-2"), Rule("CTRL-DISK-3")]
-    private static bool NeedsLog(LeaderAndIsrPartition order, ErrorCode result, ReplicaState replica) =>
-        result == ErrorCode.StaleControllerEpoch
-        || (result == ErrorCode.None && order.Isr is [] && replica.Partition?.Leader == BrokerId.None);
+    private static bool NeedsLog(LeaderAndIsrPartition order, ErrorCode result, HostedPartition partition) =>
+        (result == ErrorCode.StaleControllerEpoch && partition.Log.TopicId == partition.CommandedId.ToTopicUuid())
+        || (result == ErrorCode.None && order.Isr is [] && partition.State.Partition?.Leader == BrokerId.None);
 
     private static ReportedLog LogOf(HostedPartition partition) => new()
     {

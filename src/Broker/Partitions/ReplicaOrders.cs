@@ -169,7 +169,9 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         if ((host.Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
         partition.DropEndedRole();
         (partition.CommandedId, partition.RoleGivenIn) = (topicId, givenIn);
-        if (commanded != TopicUuid.None && commanded != partition.Log.TopicId)
+        // A log that is ahead of the order may be a deleted topic's. With the id, it would pass for proof of a restore.
+        var isAhead = partition.State.EnteredEpoch.Value > order.LeaderEpoch;
+        if (commanded != TopicUuid.None && commanded != partition.Log.TopicId && !isAhead)
             host.Lookup.AssignTopicId(partition, commanded);
         var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
             order.ControllerEpoch, order.ZkVersion);

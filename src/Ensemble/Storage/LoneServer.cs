@@ -51,7 +51,7 @@ internal static class LoneServer
         }
     }
 
-    /// <summary>A gap among the log files that a snapshot contains does no harm, once those before it are gone.
+    /// <summary>If the log has a gap, renames the files that the newest snapshot covers, so that recovery skips them.
     /// </summary>
     private static void SetAsideCovered(IDisk disk, List<Zxid> logs, Zxid snapshot)
     {

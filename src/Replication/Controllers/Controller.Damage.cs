@@ -4,7 +4,7 @@ namespace Reference.Replication.Controllers;
 /// intact, because disks have lost records or the ensemble was restored from a backup.</summary>
 public partial class Controller
 {
-    /// <summary>Each missed leader epoch costs a write, and a replica that claims more is likelier to be damaged.
+    /// <summary>Catching up costs one write per epoch. A larger gap more likely means a damaged log than a restore.
     /// </summary>
     private const int MaxMissedEpochs = 10_000;
 
@@ -12,11 +12,12 @@ public partial class Controller
     /// records as duplicates. So only an operator may accept a loss in this topic.</summary>
     private const string TransactionLog = "__transaction_state";
 
-    /// <summary>Returns whether a replica knows a later leader epoch than the stored one. That happens only if the
-    /// stored state is from a backup.</summary>
+    /// <summary>Returns whether a replica has refused a command because it knows a later leader epoch than the stored
+    /// one. So the stored state is from a backup.</summary>
     [Rule("CTRL-DISK-3")]
     internal static bool ShowsRestore(PartitionAnswer answer, PartitionView? view) =>
-        (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is > 0 and <= MaxMissedEpochs;
+        answer.Error != ErrorCode.None
+        && (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is > 0 and <= MaxMissedEpochs;
 
     private static ControllerState NoteLogs(ControllerState s, LeaderAndIsr sent, Answered m) =>
         NoteExtents(DistrustRestored(s, m), sent, m);
@@ -57,7 +58,8 @@ public partial class Controller
             ? best
             : null;
 
-    /// <summary>Returns the replica that an unclean election takes if nothing recommends any.</summary>
+    /// <summary>Returns the replica that an unclean election takes if no live one is in the ELR or last known.
+    /// </summary>
     [Rule("CTRL-LEAD-4")]
     private static BrokerId LeastDamaged(PartitionView view, ImmutableArray<BrokerId> live) => BestLog(view, live)
         ?? live.MinBy(r => view.Lost.Contains(r) || view.Extents.GetValueOrDefault(r) is { IsIncomplete: true });

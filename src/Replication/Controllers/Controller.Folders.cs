@@ -27,8 +27,8 @@ public partial class Controller
         return usable.Contains(state.Leader) ? view.Offline.Union(view.Full.Remove(state.Leader)) : view.Offline;
     }
 
-    /// <summary>Each answer to LeaderAndIsr replaces what was known. A replica that has room again and rejoins the ISR
-    /// is removed once more, and its answer to that command ends its exclusion.</summary>
+    /// <summary>Each answer to LeaderAndIsr replaces what was known. The controller isn't told when a disk has room
+    /// again. So it removes the rejoined replica from the ISR once more, and learns it from the answer.</summary>
     [Rule("CTRL-DISK-4")]
     private static ControllerState NoteFolders(ControllerState s, Answered m)
     {

@@ -123,6 +123,24 @@ public sealed class Restores : ConfiguredCluster
         Assert.Equal(Records + 5, await NextOffset(second));
     }
 
+    [Theory, InlineData(null), InlineData("version: 0\ntopic_id: 5Zq1bX0uQ7CkPz3mH8aLxw"), Trait("Rule", "CTRL-DISK-3")]
+    public async Task A_log_that_may_be_of_a_deleted_topic_is_no_evidence_of_a_restore(string? metadata)
+    {
+        await Fill(1, 2);
+        File.WriteAllText(Folder.At("2/t-0/leader-epoch-checkpoint"), $"0\n2\n0 0\n100 {Records}\n");
+        File.Delete(Folder.At("2/t-0/partition.metadata"));
+        if (metadata is not null) File.WriteAllText(Folder.At("2/t-0/partition.metadata"), metadata);
+        var (first, second) = (await Start(1), await Start(2));
+
+        // A broker answers the controller's commands in order.
+        await Create(first, "later", [2]);
+        await UntilLeader(second, "later", 2);
+
+        Assert.Equal(Records, await NextOffset(first));
+        Assert.InRange((await Describe(first, "t")).Partitions[0].LeaderEpoch, 0, 99);
+        Assert.DoesNotContain(_warnings, line => line.Contains("t-0 has no leader"));
+    }
+
     [Fact, Trait("Rule", "CTRL-DISK-3")]
     public async Task A_broker_that_refuses_to_lead_is_not_healthy()
     {

@@ -226,7 +226,7 @@ public sealed partial class ControllerHost
                 break;
             case ReportIncompleteLeader report:
                 _log.LogError("{Partition}: no replica is known to be intact, so broker {Broker} leads with what it "
-                    + "has: {Log}. Any other acknowledged records are lost, and new ones may get their "
+                    + "has: {Log}. If other records were acknowledged, they are lost, and new ones may get their "
                     + "offsets", report.Partition, report.Leader, report.Log);
                 break;
             case CannotElect:
