@@ -135,9 +135,13 @@ public partial class Controller
         if (!s.Partitions.TryGetValue(id, out var view) || s.Topics[id.Topic].Deleting) return UnknownPartition(id);
         if (!IsAtRest(s, id)) return null;
         if (HasWantedLeader(s, view, action)) return new(id, ErrorCode.None);
-        return action == PartitionsAction.ElectUnclean
-            ? new(id, ErrorCode.EligibleLeadersNotAvailable, "No replica is live.")
-            : new(id, ErrorCode.PreferredLeaderNotAvailable, "The preferred replica isn't live, or isn't in sync.");
+        if (action != PartitionsAction.ElectUnclean)
+            return new(id, ErrorCode.PreferredLeaderNotAvailable,
+                "The preferred replica isn't live, or isn't in sync.");
+
+        // A new partition's first leader may still wait for a report of lost records to be cleared (CTRL-ELR-2).
+        if (view.State is null && view.Replicas.Any(replica => IsLive(s, replica))) return null;
+        return new(id, ErrorCode.EligibleLeadersNotAvailable, "No replica is live.");
     }
 
     private Step AnswerIfDone(ControllerState s, CallId id, PartitionsCall call)

@@ -114,7 +114,7 @@ public sealed partial class ControllerWorld
             if (!isLost) _unreachable = _unreachable.Remove(request.BrokerEpoch.Value);
             Give(isLost ? new Unanswered(id, request.BrokerEpoch) : new Answered(id, request.BrokerEpoch, error,
                 [.. SimulatedBroker.CommandsIn(request).Where(_ => error == ErrorCode.None)
-                    .Select(command => new PartitionAnswer(command.Key, ResultOf(send, command.Key, canFail)))]));
+                    .Select(command => WithLog(send, new(command.Key, ResultOf(send, command.Key, canFail))))]));
         }
     }
 

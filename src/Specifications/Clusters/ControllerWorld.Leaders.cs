@@ -112,14 +112,16 @@ public sealed partial class ControllerWorld
         Require("CTRL-REBOOT-1", "only replicas with all committed records stay in sync or eligible, beside the leader",
             next.Isr.Remove(next.Leader).IsSubsetOf(inSync.Contains(next.Leader) || !hasLeader ? inSync : [])
             && next.Elr.IsSubsetOf(complete.Contains(next.Leader) || !hasLeader ? complete.Except(next.Isr) : []));
-        if (!AllowsUnclean(p) && !_mayBeUnclean.Contains(p.Id))
+        var (isUnclean, isByLog) = (AllowsUnclean(p) || _mayBeUnclean.Contains(p.Id), hasLeader && NeedsLogs(old));
+        if (!isUnclean && isByLog) CheckBestLog(p, next.Leader);
+        else if (!isUnclean)
             RequireAll([ClusterInvariants.NewLeadersWereInSync], (old, next.Leader));
         if (!_failed.IsEmpty || (!suspects.IsEmpty && !_reports.IsSupersetOf(suspects.Select(HeardEpoch))))
             _shaky = _shaky.Add(p.Id);
         if (_unclear.Contains(p.Id)) return;
 
-        Require("CTRL-LEAD-4", "the fittest live replica leads",
-            IsFittest(p, next.Leader) || IsFittest(p, next.Leader, _mayBeUnclean.Contains(p.Id)));
+        Require("CTRL-LEAD-4", "the fittest live replica leads", (isByLog && IsFittestByLog(p, next.Leader))
+            || IsFittest(p, next.Leader) || IsFittest(p, next.Leader, _mayBeUnclean.Contains(p.Id)));
         Require("CTRL-LEAD-5", "a replica leaves the ISR only if it has a fault, or if the leader wasn't in sync",
             inSync.All(r => next.Isr.Contains(r) || (hasLeader && (!IsHealthy(r) || !inSync.Contains(next.Leader)))));
         Require("CTRL-ELR-1",

@@ -77,7 +77,8 @@ public sealed partial class ControllerWorld
                 : copies.Count() > 1 ? [ErrorCode.InvalidRequest] : FaultsOf(name, asked, terms);
             var errors = faults.Union(ExcusesFor(name, asked, load, granted.Earlier));
             var write = written.Find(o => o.Key.Name == name && (count > old.Length
-                ? RowsIn(o).Length == count : asked is TopicUuid && o is CreateEntry { Value: EmptyEntry }));
+                ? RowsIn(o).Length == count && (o is CreateEntry) == (asked is NewTopic)
+                : asked is TopicUuid && o is CreateEntry { Value: EmptyEntry }));
             Require("CTRL-TOPIC-2", "each valid change of a topic is written, and no other",
                 write is null ? onlyValidates || !errors.IsEmpty : faults.IsEmpty && !onlyValidates);
             if (write is null)

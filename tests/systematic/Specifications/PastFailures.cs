@@ -39,6 +39,25 @@ public class PastFailuresTests
         the controller catches up 0 0 900271344
         """);
 
+    [Fact, Trait("Rule", "CTRL-LEAD-9")]
+    public void An_unclean_election_waits_for_the_first_leader_of_a_partition() => AssertClean("spec-controller", """
+        start 0 0 874, several replies arrive 0 0 95843915, another candidate acts 0 0 1561054876,
+        the controller catches up 0 0 1485271352, !the connection breaks 0 0 1676371026,
+        the controller catches up 0 0 1621030018, an operator acts 0 0 1297294159, !faults stop 0 0 1875692048
+        """);
+
+    [Fact]
+    public void The_write_of_a_move_is_not_taken_for_a_new_topic() => AssertClean("spec-controller", """
+        start 0 0 140, !faults stop 0 0 112546889, brokers start or stop 0 0 999192444,
+        brokers start or stop 0 0 1618633223, several replies arrive 0 0 1002614557,
+        a leader changes an ISR 0 0 1488661251, a client changes topics 0 0 663184100,
+        the controller catches up 0 0 1139027350, !the connection breaks 0 0 713941166,
+        several replies arrive 0 0 1355584683, a client changes topics 0 0 1198860733,
+        brokers start or stop 0 0 239049086, !an unexpected input arrives 0 0 688615913, timers fire 0 0 1787785875,
+        several replies arrive 0 0 1235202925, brokers respond 0 0 1062456947, brokers respond 0 0 1197463400,
+        !an unexpected input arrives 0 0 1640762997, timers fire 0 0 841292210, a client changes topics 0 0 1089089778
+        """);
+
     [Fact, Trait("Rule", "ZAB-BEAT-1")]
     public void A_smaller_ack_on_a_later_link_takes_back_no_acknowledgement() => AssertClean("spec-zab-server", """
         start 0 0 20, connect 0 2 1050560178, valid message 0 2 1112420463, valid message 0 2 2039867923,
