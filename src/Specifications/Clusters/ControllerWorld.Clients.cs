@@ -72,7 +72,8 @@ public sealed partial class ControllerWorld
         Allow(ErrorCode.UnknownServerError, wish => denied?.Operations.Any(o => o.Key.Name == wish.Topic) == true);
         Allow(ErrorCode.UnknownTopicOrPartition,
             wish => wish.Partition is not null && (_doomed.Contains(wish.Topic) || !HeardTopics.Contains(wish.Topic)));
-        // A wish whose write is denied has nothing left to wait for.
+        // A wish whose write is denied has nothing left to wait for, unless that write served several topics.
+        if (denied?.Operations.Count(o => _wishes.Any(wish => ReferenceEquals(o, wish.Write))) > 1) return;
         foreach (var wish in _wishes.Where(wish => denied?.Operations.Any(o => ReferenceEquals(o, wish.Write)) == true))
             _wishes = _wishes.Replace(wish, wish with { IsFulfilled = null });
     }

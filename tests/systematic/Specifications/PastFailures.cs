@@ -58,6 +58,13 @@ public class PastFailuresTests
         !an unexpected input arrives 0 0 1640762997, timers fire 0 0 841292210, a client changes topics 0 0 1089089778
         """);
 
+    [Fact]
+    public void A_request_can_time_out_while_its_topics_are_retried_singly() => AssertClean("spec-controller", """
+        start 0 0 297, several replies arrive 0 0 840711733, a client changes topics 0 0 735114742,
+        timers fire 0 0 1508683080, !faults stop 0 0 672344947, a client changes topics 0 0 96389723,
+        !the ensemble denies a request 0 0 351432838, several replies arrive 0 0 1374963026, timers fire 0 0 1521412375
+        """);
+
     [Fact, Trait("Rule", "ZAB-BEAT-1")]
     public void A_smaller_ack_on_a_later_link_takes_back_no_acknowledgement() => AssertClean("spec-zab-server", """
         start 0 0 20, connect 0 2 1050560178, valid message 0 2 1112420463, valid message 0 2 2039867923,
