@@ -27,7 +27,7 @@ internal static class ProduceErrors
         ErrorCode.OutOfOrderSequenceNumber =>
             (error, $"sequence number {batch.BaseSequence} doesn't follow those of producer {batch.ProducerId}"),
         ErrorCode.KafkaStorageError => (version >= FirstVersionWithStorageError ? error : ErrorCode.NotLeaderOrFollower,
-            "the disk of this partition's leader is full"),
+            "this broker's log folder for the partition is full or offline"),
         _ => (error, null),
     };
 }

@@ -47,7 +47,7 @@ internal sealed class ClusterRun
         Scheduler.Calls = Traps = new(this, places);
         Partitions = new(Checker.Report) { Changing = (broker, id) => Cues.Give(Plan.PerKind + broker, $"{id}") };
         Theorems = new(Checker.Report);
-        Coordinators = new(Checker.Report);
+        Coordinators = new(Checker.Report, () => Servers.Any(server => server.Clock.Jumps > 0));
         Servers = [.. Plan.MachinesOf(plan.Mix).Select(plan.HostOf).Distinct().Select(host => new Server(this, host))];
         EnsembleServers = [.. Servers.Where(server => server.IsInEnsemble)];
         _byMachine = Servers.ToDictionary(server => server.Machine);

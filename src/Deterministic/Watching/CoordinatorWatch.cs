@@ -8,7 +8,9 @@ using GroupWrite = Reference.Deterministic.Watching.Promises<Reference.Replicati
 namespace Reference.Deterministic.Watching;
 
 /// <summary>Checks that a new coordinator loads all the state that its predecessors had committed.</summary>
-internal sealed class CoordinatorWatch(Action<Broken> report)
+/// <param name="hasClockJumped">Whether any machine's date has jumped. Until then, stored times must be kept too.
+/// </param>
+internal sealed class CoordinatorWatch(Action<Broken> report, Func<bool> hasClockJumped)
 {
     private const string Claim = "a coordinator that has loaded its log keeps its predecessors' promises";
 
@@ -17,11 +19,11 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
 
     /// <summary>Returns the observer of all coordinators of a partition of <c>__consumer_offsets</c>.</summary>
     public IStepObserver<CoordinatorState, GroupInput, GroupEffect> OfGroups(int partition) =>
-        _groups.GetValueOrDefault(partition) ?? (_groups[partition] = new(report));
+        _groups.GetValueOrDefault(partition) ?? (_groups[partition] = new(report, Compared));
 
     /// <summary>Returns the observer of all coordinators of a partition of <c>__transaction_state</c>.</summary>
     public IStepObserver<TransactionsState, TransactionInput, TransactionEffect> OfTransactions(int partition) =>
-        _transactions.GetValueOrDefault(partition) ?? (_transactions[partition] = new(report));
+        _transactions.GetValueOrDefault(partition) ?? (_transactions[partition] = new(report, Compared));
 
     /// <summary>Erases the times in a value, since each coordinator has them by its own clock.</summary>
     internal static IFingerprinted? Timeless(IFingerprinted? value) => value switch
@@ -34,10 +36,12 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
         _ => value,
     };
 
-    private sealed class TransactionLog(Action<Broken> report)
+    private IFingerprinted? Compared(IFingerprinted? value) => hasClockJumped() ? Timeless(value) : value;
+
+    private sealed class TransactionLog(Action<Broken> report, Func<IFingerprinted?, IFingerprinted?> compared)
         : IStepObserver<TransactionsState, TransactionInput, TransactionEffect>
     {
-        private readonly Promises<TransactionsState> _promises = new();
+        private readonly Promises<TransactionsState> _promises = new(compared);
         private readonly Dictionary<(int Epoch, string Id), Promises<TransactionsState>.Write> _awaited = [];
 
         public void Stepped(TransactionsState before, TransactionInput input,
@@ -49,16 +53,16 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
                 confirmed.IsPromised = true;
             foreach (var (epoch, (id, value), isAwaited) in step.Effects.OfType<Store>())
             {
-                var write = _promises.Begin(epoch, $"the transaction of {id}", Timeless(value),
-                    state => Timeless(state.Of(id).Stored));
+                var write = _promises.Begin(epoch, $"the transaction of {id}", value, state => state.Of(id).Stored);
                 if (isAwaited) _awaited[(epoch, id)] = write;
             }
         }
     }
 
-    private sealed class GroupLog(Action<Broken> report) : IStepObserver<CoordinatorState, GroupInput, GroupEffect>
+    private sealed class GroupLog(Action<Broken> report, Func<IFingerprinted?, IFingerprinted?> compared)
+        : IStepObserver<CoordinatorState, GroupInput, GroupEffect>
     {
-        private readonly Promises<CoordinatorState> _promises = new();
+        private readonly Promises<CoordinatorState> _promises = new(compared);
         private readonly Dictionary<(int Epoch, long Number), Action<CoordinatorState>> _whenAppended = [];
         private readonly List<(long Producer, GroupWrite Write)> _undecided = [];
 
@@ -121,8 +125,8 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
             };
 
             GroupWrite Of(string what, IFingerprinted? value, Func<Group, IFingerprinted?> read) =>
-                _promises.Begin(epoch, $"{what} of group {record.Group}", Timeless(value),
-                    state => state.Groups.TryGetValue(record.Group, out var group) ? Timeless(read(group)) : null);
+                _promises.Begin(epoch, $"{what} of group {record.Group}", value,
+                    state => state.Groups.TryGetValue(record.Group, out var group) ? read(group) : null);
         }
     }
 

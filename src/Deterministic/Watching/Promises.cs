@@ -2,7 +2,8 @@ namespace Reference.Deterministic.Watching;
 
 /// <summary>What the coordinators of one log have written under each key. Once a write is committed, each later
 /// coordinator must load its value or a newer one.</summary>
-internal sealed class Promises<TState>
+/// <param name="compared">Returns the part of a value that must be kept.</param>
+internal sealed class Promises<TState>(Func<IFingerprinted?, IFingerprinted?> compared)
 {
     private readonly Dictionary<string, List<Write>> _writes = [];
     private long _now;
@@ -15,8 +16,8 @@ internal sealed class Promises<TState>
     public Write Begin(int epoch, string key, IFingerprinted? value, Func<TState, IFingerprinted?> read)
     {
         if (!_writes.TryGetValue(key, out var writes))
-            _writes[key] = writes = [new(null, read, Now(-1)) { IsPromised = true }];
-        writes.Add(new(value, read, Now(epoch)));
+            _writes[key] = writes = [new(null, read, compared, Now(-1)) { IsPromised = true }];
+        writes.Add(new(value, read, compared, Now(epoch)));
         return writes[^1];
     }
 
@@ -41,8 +42,8 @@ internal sealed class Promises<TState>
     }
 
     /// <summary>A record that is appended at some point between two timestamps, if at all.</summary>
-    public sealed record Write(
-        IFingerprinted? Value, Func<TState, IFingerprinted?> Read, (int Epoch, long Time) Earliest)
+    public sealed record Write(IFingerprinted? Value, Func<TState, IFingerprinted?> Read,
+        Func<IFingerprinted?, IFingerprinted?> Compared, (int Epoch, long Time) Earliest)
     {
         public (int Epoch, long Time) Latest { get; set; } = Earliest;
 
@@ -51,7 +52,7 @@ internal sealed class Promises<TState>
 
         public bool IsPromised { get; set; }
 
-        public bool IsIn(TState state) => HashOf(Read(state)) == HashOf(Value);
+        public bool IsIn(TState state) => HashOf(Compared(Read(state))) == HashOf(Compared(Value));
 
         private static ulong? HashOf(IFingerprinted? value) => value is null ? null : Fingerprint.Of(value);
     }

@@ -19,7 +19,8 @@ internal sealed partial record LogExtent(
 
     /// <summary>Returns whether another replica loses nothing by becoming a copy of this one, apart from records that
     /// retention has deleted here.</summary>
-    /// <remarks>Two logs that have the same leader epoch at one offset agree up to that offset.</remarks>
+    /// <remarks>Two logs that have the same leader epoch at one offset agree up to that offset, unless restored
+    /// metadata has given out that epoch twice.</remarks>
     [Rule("CTRL-DISK-2")]
     public bool Contains(LogExtent other) =>
         other.Start >= LostBelow && other.End <= End

@@ -30,7 +30,7 @@ public sealed class LoneServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_standalone_server_serves_a_log_that_was_copied_before_its_file_logEnd()
+    public async Task A_standalone_server_serves_a_transaction_log_that_is_shorter_than_its_recorded_end()
     {
         await Fill("old");
         Copy("*", "new");

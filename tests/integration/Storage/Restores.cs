@@ -21,7 +21,7 @@ public sealed class Restores : ConfiguredCluster
     private byte[] Batch => Batches.Of(0, 0, Clock.WallMs, new string('x', 600));
 
     [Fact, Trait("Rule", "CTRL-DISK-2")]
-    public async Task A_sole_replica_that_is_older_than_its_log_ledger_leads_and_reports_the_loss()
+    public async Task A_sole_replica_that_has_lost_its_newest_segments_leads_and_reports_the_loss()
     {
         await Fill(1);
         RemoveSegments(1, 4, 5);
@@ -124,7 +124,7 @@ public sealed class Restores : ConfiguredCluster
     }
 
     [Theory, InlineData(null), InlineData("version: 0\ntopic_id: 5Zq1bX0uQ7CkPz3mH8aLxw"), Trait("Rule", "CTRL-DISK-3")]
-    public async Task A_log_that_may_be_of_a_deleted_topic_is_no_evidence_of_a_restore(string? metadata)
+    public async Task A_follower_with_a_later_epoch_but_not_the_topic_id_does_not_unseat_the_leader(string? metadata)
     {
         await Fill(1, 2);
         File.WriteAllText(Folder.At("2/t-0/leader-epoch-checkpoint"), $"0\n2\n0 0\n100 {Records}\n");

@@ -12,8 +12,9 @@ public class CoordinatorWatchTests
 
     private readonly List<Broken> _broken = [];
     private readonly CoordinatorWatch _watch;
+    private bool _hasClockJumped;
 
-    public CoordinatorWatchTests() => _watch = new(_broken.Add);
+    public CoordinatorWatchTests() => _watch = new(_broken.Add, () => _hasClockJumped);
 
     /// <summary>The first coordinator writes three offsets, of which the log confirms two.</summary>
     /// <param name="loaded">How many of the records each later coordinator reads.</param>
@@ -44,6 +45,26 @@ public class CoordinatorWatchTests
             core.Take(new RecordsRead(epoch, [.. log.Take(count)]));
             core.Take(new LogRead(epoch, 0));
         }
+    }
+
+    [Theory, Trait("Rule", "GROUP-LOAD-2"), InlineData(false), InlineData(true)]
+    public void A_loaded_offset_must_keep_its_commit_time_unless_a_clock_has_jumped(bool hasJumped)
+    {
+        var core = new Core<CoordinatorState, GroupInput, GroupEffect>(
+            CoordinatorState.Start, new Coordinator(new()).Take, [_watch.OfGroups(0)]);
+        core.Take(new Elected(0));
+        core.Take(new LogRead(0, 0));
+        var offsets = Group.New("g", 0).Offsets.Add(Partition, new(1, -1, "", 1000));
+        var append = (Append)core.Take(new CommitRequested(1, "g", -1, "", null, offsets, 1000)).Effects.Single();
+        core.Take(new Appended(append.Number, 1000));
+        var stored = (OffsetRecord)append.Records.Single();
+        _hasClockJumped = hasJumped;
+
+        core.Take(new Elected(1));
+        core.Take(new RecordsRead(1, [stored with { Value = stored.Value! with { CommittedMs = 5000 } }]));
+        core.Take(new LogRead(1, 5000));
+
+        Assert.Equal(hasJumped ? [] : ["GROUP-LOAD-2"], _broken.Select(broken => broken.Invariant));
     }
 
     [Theory, Trait("Rule", "TXN-LOAD-1"), InlineData(false), InlineData(true)]
