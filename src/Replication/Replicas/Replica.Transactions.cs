@@ -21,6 +21,8 @@ public partial class Replica
 
         var verdict = CheckTransactional(s, i, batch);
         var state = lead.Producers!.States.GetValueOrDefault(batch.ProducerId);
+        if (verdict.Duplicate is { } original && MayBeFromBeforeRestore(lead, state!, original))
+            return RefuseProduce(s, i, ReplicaError.OutOfOrderSequence);
         if (!verdict.Appends || isVerified || !NeedsVerification(state, batch)) return Obey(s, i, batch, verdict);
 
         var verification = new Verification(batch.ProducerId, batch.Epoch, [i], SawMarker: false);
@@ -43,6 +45,12 @@ public partial class Replica
             ? ProducerVerdict.Refuse(ReplicaError.InvalidProducerEpoch)
             : ProducerVerdict.Append;
     }
+
+    /// <summary>Returns whether a batch is from an earlier leader, and its transaction has ended. No producer still
+    /// waits for it, but a restored coordinator may have given its producer epoch to another.</summary>
+    [Rule("REPL-TXN-9")]
+    private static bool MayBeFromBeforeRestore(Leadership lead, ProducerState state, ProducerBatch batch) =>
+        batch.BaseOffset < lead.EpochStart && batch.BaseOffset < state.MarkerOffset;
 
     /// <summary>Returns whether the coordinator must confirm that this partition belongs to the batch's transaction.
     /// That is so unless a transaction of the same producer epoch is open here.</summary>

@@ -136,6 +136,11 @@ internal sealed partial class OneReplicaWorld
         var isQueued = batch is { Kind: BatchKind.Transactional } b && HeldWith(b.ProducerId, b.Epoch).Any();
         var original = batch is { IsMarker: false } && !request.IsInternal && !isQueued
             ? log.OffsetOfOriginal(batch.Value) : null;
+        if (batch?.Kind == BatchKind.Transactional && original < Math.Min(_endAtElection, log.LastMarker))
+        {
+            CheckRefusal(request, effects, [.. FaultsOf(request, true), (ReplicaError.OutOfOrderSequence, true)]);
+            return true;
+        }
         var faults = FaultsOf(request, original is not null);
         if (faults.Any(fault => fault.Applies))
         {

@@ -16,6 +16,8 @@ internal sealed class ProducerLog(List<ProducerBatch> batches)
 
     public int CoordinatorEpoch => batches.FindLast(batch => batch.IsMarker).CoordinatorEpoch;
 
+    public long LastMarker => batches.FindLast(batch => batch.IsMarker).BaseOffset;
+
     public int NextSequence => Latest(1) is [var last] ? (int)(((long)last.FirstSequence + last.Records) % (1L << 31))
         : 0;
 

@@ -74,6 +74,20 @@ public class ReplicaTransactionsTests
         Assert.Equal([new VerifyTransaction(3, Producer, 1)], InTransaction().Take(Write(3, 0, 1)).Effects.ToArray());
     }
 
+    [Theory, Trait("Rule", "REPL-TXN-9")]
+    [InlineData(true, ReplicaError.OutOfOrderSequence), InlineData(false, ReplicaError.None)]
+    public void A_new_leader_takes_a_batch_for_a_retry_only_while_the_transaction_is_open(
+        bool hasEnded, ReplicaError expected)
+    {
+        var inLog = Producers.None.With(Records(0, at: 3));
+        if (hasEnded) inLog = inLog.With(End(commits: true, at: 4));
+
+        var step = Leader().Take(new ProducersRead(inLog, Write(1, 0)));
+
+        Assert.Empty(step.Effects.OfType<Append>());
+        Assert.Equal(expected, step.Effects.OfType<AnswerProduce>().SingleOrDefault()?.Error ?? ReplicaError.None);
+    }
+
     [Fact, Trait("Rule", "REPL-TXN-4")]
     public void A_transaction_marker_during_a_verification_makes_the_leader_ask_the_coordinator_again()
     {
