@@ -41,7 +41,7 @@ public sealed partial class PendingFetch
         if (_rights is not null && !MayRead(wanted, _rights))
             return new(null, new((ReplicaError)ErrorCode.TopicAuthorizationFailed, -1, -1, -1));
         if (host.Lookup.FindFetched(wanted) is not { } partition)
-            return new(null, new((ReplicaError)host.Lookup.WhyNotFound(wanted), -1, -1, -1));
+            return new(null, new(InCallersVersion((ReplicaError)host.Lookup.WhyNotFound(wanted)), -1, -1, -1));
         if (partition.HasLostRole) return new(null, new(ReplicaError.NotLeader, -1, -1, -1));
         if (partition.IsStalled) return OfferOfStalled(partition);
         var offer = IsFollower ? OfferToFollower(partition, wanted) : OfferToConsumer(partition, wanted);
@@ -57,11 +57,13 @@ public sealed partial class PendingFetch
     }
 
     [Rule("LIMIT-DISK-4")]
-    private Offer OfferOfStalled(HostedPartition partition)
-    {
-        var error = caller.Version < FirstVersionWithStorageError ? ReplicaError.NotLeader : ReplicaError.StorageError;
-        return new(partition, new(error, -1, -1, -1)) { IsStalled = true };
-    }
+    private Offer OfferOfStalled(HostedPartition partition) =>
+        new(partition, new(InCallersVersion(ReplicaError.StorageError), -1, -1, -1)) { IsStalled = true };
+
+    private ReplicaError InCallersVersion(ReplicaError error) =>
+        error == ReplicaError.StorageError && caller.Version < FirstVersionWithStorageError
+            ? ReplicaError.NotLeader
+            : error;
 
     [Rule("REPL-THROTTLE-2"), Rule("REPL-READ-7")]
     private Offer OfferToFollower(HostedPartition partition, FetchedPartition wanted)

@@ -88,6 +88,11 @@ public sealed class FullDisks
             var dirs = (await broker.Send(Apis.DescribeLogDirs, new DescribeLogDirsRequest())).Dirs;
             Assert.Equal([$"{disk.Path}/data"],
                 dirs.Where(dir => dir.Error == ErrorCode.KafkaStorageError).Select(dir => dir.Path));
+            FetchRequest fetch = new() { Topics = [new() { Name = "on-small", Partitions = [new()] }] };
+            using var old = await broker.Send(Apis.Fetch, fetch, 5);
+            using var later = await broker.Send(Apis.Fetch, fetch, 6);
+            Assert.Equal(ErrorCode.NotLeaderOrFollower, old.Topics[0].Partitions[0].Error);
+            Assert.Equal(ErrorCode.KafkaStorageError, later.Topics[0].Partitions[0].Error);
         }
 
         await all.Broker.KillAsync();
