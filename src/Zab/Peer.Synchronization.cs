@@ -85,14 +85,17 @@ public partial class Peer
             : Leave(s, "DIFF doesn't begin at the end of the follower's history");
     }
 
+    /// <summary>Only a restore from a backup can make a leader forget what was committed.</summary>
+    internal const string LeaderLacksDelivered = "the leader lacks transactions that this server has applied";
+
     /// <summary>A follower removes the transactions that its leader doesn't have. If the follower has already applied
     /// one of them, it stops following this leader instead.</summary>
     [Rule("ZAB-SYNC-5")]
     protected virtual Step OnTrunc(NodeState s, NodeId from, Trunc m)
     {
         if (!AwaitsHistory(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
-        if (m.To < s.Delivered || !s.Durable.History.Contains(m.To))
-            return Leave(s, "the follower can't remove what TRUNC asks it to remove");
+        if (m.To < s.Delivered) return Leave(s, LeaderLacksDelivered);
+        if (!s.Durable.History.Contains(m.To)) return Leave(s, "the follower lacks the zxid that TRUNC names");
         return TruncateTo(s, m.To).Then(StartReceiving);
     }
 

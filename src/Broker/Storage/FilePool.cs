@@ -77,6 +77,8 @@ internal sealed partial class FilePool(int capacity)
 
         public bool Exists(string path) => disk.Exists(path);
 
+        bool IDisk.IsCopy(string path) => disk.IsCopy(path);
+
         public IReadOnlyList<string> List(string folder) => disk.List(folder);
 
         public void CreateFolder(string folder) => disk.CreateFolder(folder);

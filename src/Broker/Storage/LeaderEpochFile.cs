@@ -69,6 +69,18 @@ public sealed class LeaderEpochFile
     internal void Hold(int epoch, long startOffset) => _entries =
         _entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch).Add((epoch, startOffset));
 
+    /// <summary>Corrects a file that was copied at another moment than its log. Entries that the log confirms stay,
+    /// because compaction may have removed an epoch's first records.</summary>
+    /// <param name="inLog">Each epoch of the log's batches, with the first offset that it still has.</param>
+    /// <param name="endOffset">The end of the log.</param>
+    [Rule("LOG-DIR-9")]
+    internal void Follow(List<(int Epoch, long StartOffset)> inLog, long endOffset)
+    {
+        foreach (var (epoch, offset) in inLog)
+            if (LastBefore(offset + 1) != epoch) Hold(epoch, offset);
+        if (LastBefore(endOffset) != inLog[^1].Epoch) _entries = _entries.RemoveAll(e => e.Epoch > inLog[^1].Epoch);
+    }
+
     /// <summary>Removes all leader epochs that start at or after the log's new end offset.</summary>
     public void TruncateFromEnd(long endOffset) => Replace(_entries.RemoveAll(entry => entry.StartOffset >= endOffset));
 

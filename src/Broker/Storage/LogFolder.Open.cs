@@ -123,6 +123,7 @@ public sealed partial class LogFolder
         ReportLost(isAnotherOffline);
         RecoverCheckpoints();
         ApplyJournal(found, settingsOf);
+        if (_disk.Exists(RestoredFolder.Mark)) _restored.UnionWith(_logs.Keys);
         if (TailKept) MarkTailKept();
         _disk.Delete(CleanShutdown);
         _disk.FlushFolder("");

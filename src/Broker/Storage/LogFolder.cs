@@ -9,8 +9,7 @@ namespace Reference.Broker.Storage;
 /// <summary>Manages the directory in which a broker stores its partition logs and checkpoints.</summary>
 public sealed partial class LogFolder
 {
-    internal const string CleanShutdown = ".kafka_cleanshutdown";
-    private const string BootIdFile = ".boot-id";
+    internal const string CleanShutdown = ".kafka_cleanshutdown", BootIdFile = ".boot-id";
 
     private readonly IDisk _disk;
     private readonly IClock _clock;
@@ -18,7 +17,7 @@ public sealed partial class LogFolder
     private readonly SortedDictionary<PartitionId, PartitionLog> _logs = [];
     private readonly string? _bootId;
     private readonly LogLedger _ledger;
-    private readonly SortedSet<PartitionId> _lost = [];
+    private readonly SortedSet<PartitionId> _lost = [], _restored = [];
     private volatile bool _isTailKeptMarked;
 
     /// <summary>True if the broker's last shutdown was clean. Also true for a new directory without logs. If the value
@@ -29,8 +28,9 @@ public sealed partial class LogFolder
     /// clean shutdown, or if only the process crashed and the machine kept running.</summary>
     public bool TailKept { get; }
 
-    /// <summary>The partitions whose logs have lost records since the broker last ran.</summary>
-    public LostLogs Lost => new([.. _lost]);
+    /// <summary>The partitions whose logs have lost records since the broker last ran, or come from a backup.
+    /// </summary>
+    public LostLogs Lost => new([.. _lost.Union(_restored).Order()]);
 
     /// <summary>The logs of all partitions, ordered by name.</summary>
     public IReadOnlyDictionary<PartitionId, PartitionLog> Logs => _logs;
@@ -41,6 +41,11 @@ public sealed partial class LogFolder
     /// records.</remarks>
     public void MarkTailKept()
     {
+        if (_disk.Exists(RestoredFolder.Mark))
+        {
+            _disk.Delete(RestoredFolder.Mark);
+            _disk.FlushFolder("");
+        }
         if (_bootId is not null) TextFile.Replace(_disk, BootIdFile, _bootId + "\n");
         _isTailKeptMarked = true;
     }
@@ -151,8 +156,11 @@ public sealed partial class LogFolder
     /// clean.</summary>
     /// <remarks>After a power failure, no shutdown counts as clean until the controller has removed this broker from
     /// the ISRs. Otherwise, the next start would hide the lost records from the controller.</remarks>
+    public Task CloseAsync() => CloseAsync(BrokerEpoch.Unknown);
+
+    /// <inheritdoc cref="CloseAsync()"/>
     [Rule("CTRL-REBOOT-2")]
-    public async Task CloseAsync()
+    internal async Task CloseAsync(BrokerEpoch epoch)
     {
         await CheckpointHighWatermarksAsync().ConfigureAwait(false);
         foreach (var log in _logs.Values)
@@ -167,6 +175,7 @@ public sealed partial class LogFolder
         Abandon();
         if (!_isTailKeptMarked) return;
         using (_disk.Open(CleanShutdown, create: true)) { }
+        if (epoch != BrokerEpoch.Unknown) RestoredFolder.NoteEpoch(_disk, epoch.Value);
         _disk.FlushFolder("");
     }
 

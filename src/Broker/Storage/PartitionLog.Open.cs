@@ -80,6 +80,7 @@ public sealed partial class PartitionLog
         // This broker stores an epoch before its first batch, so in its own log a batch that knows better is damaged.
         foreach (var (epoch, offset) in entry is null || epochs.Entries.IsEmpty ? found : [])
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Hold(epoch, offset);
+        if (found is not [] && disk.Exists(RestoredFolder.Mark)) epochs.Follow(found, opened.EndOffset);
         epochs.Store();
         opened.RepairFirstEpoch();
         opened.CheckLatestEpochs();

@@ -124,7 +124,8 @@ public sealed partial class PartitionLog
     {
         if (Epochs.Entries is not [var first, ..] || first.StartOffset <= StartOffset) return;
         var (_, offset, epoch) = _segments[IndexOf(StartOffset)].Find(StartOffset);
-        if (epoch != first.Epoch || offset >= first.StartOffset) return;
+        // Compaction may have removed all records before the first epoch's.
+        if (epoch != first.Epoch || offset > first.StartOffset) return;
         var before = Math.Min(first.StartOffset, EndOffset) - 1;
         var (_, _, epochBefore) = _segments[IndexOf(before)].Find(before);
         if (epochBefore <= epoch)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Peers;
 using Reference.Ensemble.Storage;
+using Reference.Hosting;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Broadcasting;
@@ -63,6 +64,11 @@ internal sealed partial class BroadcastLoop
                 if (_links.TryGetValue(e.To, out var learner))
                     learner.SendSnapshot(_service.Applied, _service.Snapshot(), e.Members);
                 break;
+            case Disconnect { Why: Peer.LeaderLacksDelivered } e:
+                throw new UserError($"the leader, server {e.Peer}, lacks committed transactions up to "
+                    + $"{State.Delivered}, so its data comes from an older backup than this server's. To give them up, "
+                    + $"move the folder {StorageNames.Folder} in {_settings.DataDir} aside (also in a dataLogDir), and "
+                    + "start this server again");
             case Disconnect e:
                 _logger.LogInformation("closing the link to server {Peer}: {Why}", e.Peer, e.Why);
                 if (_links.Remove(e.Peer, out var closing)) closing.Close(e.Why);

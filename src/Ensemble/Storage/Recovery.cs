@@ -45,6 +45,14 @@ public static class Recovery
         {
             return Read(disk, log, isObserver, hasPeers);
         }
+        catch (MissingDataException e) when (e.IsLogShort && IsRestored(disk))
+        {
+            log.LogWarning("{Folder} was copied while its server ran: {What}. This server goes on with the log that it "
+                + "has", disk.Root, e.Message);
+            disk.Delete(StorageNames.Committed);
+            LogEnd.Forget(disk);
+            return Run(disk, log, isObserver, hasPeers);
+        }
         catch (MissingDataException e)
         {
             if (!hasPeers && LoneServer.TryAcceptLoss(disk, e.Message, log)) return Read(disk, log, false, hasPeers);
@@ -55,6 +63,11 @@ public static class Recovery
             return Read(disk, log, isObserver, hasPeers);
         }
     }
+
+    /// <summary>In a backup of a running server, the file <c>logEnd</c> may be newer than the log.</summary>
+    [Rule("ZAB-DISK-12")]
+    private static bool IsRestored(IDisk disk) =>
+        Zxids(disk, "log.") is [.., var newest] && disk.IsCopy(LogFile.NameOf(newest));
 
     private static Recovered Read(IDisk disk, ILogger log, bool isObserver, bool hasPeers)
     {
@@ -168,7 +181,10 @@ public static class Recovery
             }
             if (isLast && synced.CompareTo((content.Sequence, end)) > 0)
                 throw new MissingDataException($"the log was synced up to byte {synced.Offset} of file number "
-                    + $"{synced.Sequence}, but ends at byte {end} of file number {content.Sequence}, {name}");
+                    + $"{synced.Sequence}, but ends at byte {end} of file number {content.Sequence}, {name}")
+                {
+                    IsLogShort = true,
+                };
             if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",

@@ -20,6 +20,8 @@ internal sealed class SplitDisk(IDisk data, IDisk logs) : IDisk
 
     public bool Exists(string path) => Of(path).Exists(path);
 
+    bool IDisk.IsCopy(string path) => Of(path).IsCopy(path);
+
     public IReadOnlyList<string> List(string folder) =>
     [
         .. data.List(folder).Where(name => Of($"{folder}/{name}") == data)

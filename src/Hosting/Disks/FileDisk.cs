@@ -62,6 +62,8 @@ public sealed class FileDisk : IDisk, IDisposable
     /// <inheritdoc/>
     public bool Exists(string path) => File.Exists(Full(path));
 
+    bool IDisk.IsCopy(string path) => Posix.WasCreatedAfterLastWrite(Full(path));
+
     /// <inheritdoc/>
     public IReadOnlyList<string> List(string folder)
     {

@@ -19,6 +19,10 @@ public interface IDisk
     /// <summary>Returns whether a file with this path exists.</summary>
     bool Exists(string path);
 
+    /// <summary>Returns whether a file was put here by a tool that keeps modification times, such as <c>tar</c>, and
+    /// hasn't been written since. Returns false if the file system can't tell.</summary>
+    internal bool IsCopy(string path) => false;
+
     /// <summary>Returns the names of all files and folders in a folder, in ordinal order. The list is empty if the
     /// folder doesn't exist.</summary>
     IReadOnlyList<string> List(string folder);

@@ -92,11 +92,20 @@ internal class MemoryDisk(IClock clock) : IDisk
 
     public StoredFile Find(string path) => Current.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
 
+    public byte[] BytesOf(string path)
+    {
+        var bytes = new byte[Find(path).Length];
+        Find(path).Read(0, bytes);
+        return bytes;
+    }
+
     public bool Exists(string path)
     {
         BeforeCall(path, CallKind.NeverFails);
         return IsFile(path);
     }
+
+    bool IDisk.IsCopy(string path) => Current.GetValueOrDefault(path) is { IsCopy: true };
 
     public IReadOnlyList<string> List(string folder)
     {
@@ -160,6 +169,11 @@ internal class MemoryDisk(IClock clock) : IDisk
 
     public int? LockedBy(string path) => null;
 
+    (long Total, long Usable)? IDisk.Space => SpaceAt("");
+
+    /// <inheritdoc cref="IDisk.Space"/>
+    public virtual (long Total, long Usable)? SpaceAt(string path) => null;
+
     /// <summary>Precedes each call that a real disk could hold up.</summary>
     protected virtual void BeforeCall(string path, CallKind kind = CallKind.Ordinary)
     {
@@ -176,7 +190,7 @@ internal class MemoryDisk(IClock clock) : IDisk
     protected virtual bool MayChange() => true;
 
     /// <summary>Returns how many bytes fit of a write that makes a file longer.</summary>
-    protected virtual int RoomFor(int bytes) => bytes;
+    protected virtual int RoomFor(string path, int bytes) => bytes;
 
     /// <summary>Waits as long as an asynchronous flush takes.</summary>
     protected virtual Task WaitForFlush(string path) => Task.CompletedTask;
@@ -217,11 +231,11 @@ internal class MemoryDisk(IClock clock) : IDisk
     private void Write(string path, StoredFile file, int at, ReadOnlySpan<byte> bytes)
     {
         if (!MayChange() || Drops(bytes)) return;
-        var fits = at + bytes.Length > file.Length ? RoomFor(bytes.Length) : bytes.Length;
+        var fits = at + bytes.Length > file.Length ? RoomFor(path, bytes.Length) : bytes.Length;
         var capacity = file.Capacity;
         file.Write(at, bytes[..fits]);
         if (file.Capacity > capacity) AllocatedBytes += file.Capacity;
-        file.ModifiedMs = clock.WallMs;
+        (file.ModifiedMs, file.IsCopy) = (clock.WallMs, false);
         if (WritesThrough) file.Flush(file.Changes);
         if (fits < bytes.Length) throw DiskException.Of(path, new IOException("no space", NoSpace));
     }
@@ -284,7 +298,11 @@ internal class MemoryDisk(IClock clock) : IDisk
             return disk.ReportsFlushEarly(path) ? Task.CompletedTask : flush;
         }
 
-        public void Reserve(long offset, long length) => disk.BeforeCall(path, CallKind.NeverFails);
+        public void Reserve(long offset, long length)
+        {
+            disk.BeforeCall(path, CallKind.NeverFails);
+            file.Reserved = offset + length;
+        }
 
         IFile? IFile.Lend(long offset, int length)
         {

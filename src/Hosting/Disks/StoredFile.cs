@@ -19,11 +19,17 @@ internal sealed class StoredFile
 
     public long ModifiedMs { get; set; }
 
+    /// <inheritdoc cref="IDisk.IsCopy"/>
+    public bool IsCopy { get; set; }
+
     /// <summary>How often the file has been written or resized since its creation.</summary>
     public long Changes { get; private set; }
 
     /// <summary>The length of the file without the zeros at its end.</summary>
     public int Used => _bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+
+    /// <summary>The length for which the disk has set space aside.</summary>
+    public long Reserved { get; set; }
 
     public int Read(long at, Span<byte> buffer)
     {
@@ -47,7 +53,7 @@ internal sealed class StoredFile
         var removed = Stored(length, Math.Max(0, Length - length));
         _unflushed.Add(new(++Changes, length, removed.ToArray(), Length, CanTear: false));
         removed.Clear();
-        Length = length;
+        (Length, Reserved) = (length, 0);
     }
 
     /// <summary>Makes the file's changes durable, up to and including the change with the given number (see

@@ -11,7 +11,11 @@ internal sealed class Subfolder(IDisk disk, string name) : IDisk
 
     bool IDisk.SimulatesStalls => disk.SimulatesStalls;
 
+    (long Total, long Usable)? IDisk.Space => (disk as MemoryDisk)?.SpaceAt(name);
+
     public bool Exists(string path) => disk.Exists(Full(path));
+
+    bool IDisk.IsCopy(string path) => disk.IsCopy(Full(path));
 
     public IReadOnlyList<string> List(string folder) => disk.List(Full(folder));
 

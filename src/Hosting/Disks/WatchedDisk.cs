@@ -68,6 +68,11 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
         using (Begin("look for", path)) return disk.Exists(path);
     }
 
+    bool IDisk.IsCopy(string path)
+    {
+        using (Begin("look for", path)) return disk.IsCopy(path);
+    }
+
     public IReadOnlyList<string> List(string folder)
     {
         IReadOnlyList<string> names;

@@ -228,6 +228,26 @@ public static partial class Posix
             : error is Invalid or NotSupportedOfMac;
     }
 
+    /// <summary>Compares a file's birth time, which .NET doesn't read on Linux, with its modification time.</summary>
+    internal static bool WasCreatedAfterLastWrite(string path)
+    {
+        const int WorkingFolder = -100, Wanted = 0x840, BirthAt = 80, ModifiedAt = 112;
+        if (!OperatingSystem.IsLinux()) return File.GetCreationTimeUtc(path) > File.GetLastWriteTimeUtc(path);
+        var stat = new byte[256];
+        try
+        {
+            return StatX(WorkingFolder, path, 0, Wanted, stat) == 0 && (BitConverter.ToInt32(stat) & Wanted) == Wanted
+                && TimeAt(BirthAt).CompareTo(TimeAt(ModifiedAt)) > 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return false;
+        }
+
+        (long Seconds, uint Nanos) TimeAt(int at) =>
+            (BitConverter.ToInt64(stat, at), BitConverter.ToUInt32(stat, at + sizeof(long)));
+    }
+
     private static bool IsRefusal(int error)
     {
         const int NotPermitted = 1, AccessDenied = 13;
@@ -239,6 +259,9 @@ public static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Access(string path, int mode);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatX(int folder, string path, int flags, uint mask, [Out] byte[] stat);
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint EffectiveUser();

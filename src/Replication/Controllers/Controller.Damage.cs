@@ -8,8 +8,8 @@ public partial class Controller
     /// </summary>
     private const int MaxMissedEpochs = 10_000;
 
-    /// <summary>A coordinator that has forgotten a producer's epoch gives it out again, and partitions then drop new
-    /// records as duplicates. So only an operator may accept a loss in this topic.</summary>
+    /// <summary>A coordinator that has lost records may forget a commit that some partitions have, or give out a
+    /// producer epoch again. So only an operator may accept a loss in this topic.</summary>
     private const string TransactionLog = "__transaction_state";
 
     /// <summary>Returns whether a replica has refused a command because it knows a later leader epoch than the stored
@@ -52,8 +52,8 @@ public partial class Controller
     /// is gone altogether may be on a disk that isn't mounted, so it may be the best.</summary>
     [Rule("CTRL-DISK-2")]
     private static BrokerId? ContainingAllOthers(PartitionId id, PartitionView view, ImmutableArray<BrokerId> live) =>
-        id.Topic != TransactionLog && live.Length == view.Replicas.Length && BestLog(view, live) is { } best
-        && !view.Extents.Values.Any(log => log.HasLostAllRecords)
+        live.Length == view.Replicas.Length && BestLog(view, live) is { } best
+        && !view.Extents.Values.Any(log => id.Topic == TransactionLog ? log.IsIncomplete : log.HasLostAllRecords)
         && live.All(other => other == best || view.Extents[best].Contains(view.Extents[other]))
             ? best
             : null;

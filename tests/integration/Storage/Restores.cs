@@ -153,6 +153,40 @@ public sealed class Restores : ConfiguredCluster
         await Until(() => Task.FromResult(WhyNotHealthy(1)?.Contains("leader of t-0, but has refused") == true));
     }
 
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "LOG-DIR-9")]
+    public async Task A_broker_that_is_restored_alone_does_not_make_the_others_cut_their_logs(bool isRunning)
+    {
+        await Fill(1, 2);
+        if (!isRunning) await Shell("cp -a 1 backup");
+        var (first, _) = (await Start(1), await Start(2));
+        await Until(async () => (await Describe(first, "t")).Partitions is [{ LeaderId: 1, Isr.Length: 2 }]);
+        if (isRunning) await Shell("cp -a 1 backup || true");
+        Assert.Equal(Records, await NextOffset(first));
+        await Stop(2);
+        await Stop(1);
+
+        await Shell("rm -r 1 && cp -a backup 1");
+        var (_, second) = (await Start(1), await Start(2));
+
+        await Until(async () => (await Describe(second, "t")).Partitions is [{ LeaderId: 2, Isr.Length: 2 }]);
+        Assert.Equal(Records + 1, await NextOffset(second));
+        Assert.False(File.Exists(Folder.At("1/.restored")));
+    }
+
+    [Fact, Trait("Rule", "LOG-DIR-9")]
+    public async Task A_stopped_brokers_folder_that_is_moved_to_another_disk_stays_intact()
+    {
+        await Fill(1, 2);
+
+        await Shell("cp -a 1 new && rm -r 1 && mv new 1");
+
+        Assert.Equal(Records, await NextOffset(await Start(1)));
+        Assert.DoesNotContain(_warnings, line => line.Contains("is a copy"));
+    }
+
+    private async Task Shell(string commands) =>
+        Assert.Equal(0, (await Clients.Installed.Run("bash", $"cd '{Folder.Path}' && {commands}")).ExitCode);
+
     private static async Task<long> NewProducerId(KafkaConnection broker)
     {
         var response = await broker.Send(Apis.InitProducerId, new InitProducerIdRequest());

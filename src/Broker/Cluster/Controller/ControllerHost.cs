@@ -172,9 +172,10 @@ public sealed partial class ControllerHost
         _log.LogError("{Partition} has no leader, because each of its replicas [{Replicas}] may lack acknowledged "
             + "records, or the ensemble's data is older than their logs. {Outlook} {Advice}",
             report.Partition, string.Join(',', report.Replicas),
-            report.Partition.Topic == Settings.InternalTopics.TransactionState
-                ? "After a loss in this topic, transactional producers need new transactional ids."
-                : "Once all replicas run, one whose log contains all the others takes over, unless a log is gone.",
+            "Once all replicas run, one whose log contains all the others takes over, unless "
+            + (report.Partition.Topic == Settings.InternalTopics.TransactionState
+                ? "one has lost records. After such a loss, look for hanging transactions."
+                : "a log is gone."),
             "If it stays without a leader, restore the files or accept the loss. To restore them, stop their broker, "
             + $"copy the folder {report.Partition} back into its log.dirs, and start it. To accept the loss, don't set "
             + "unclean.leader.election.enable, which takes the first replica that starts. Start all that you can, "

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Replication;
@@ -41,6 +42,14 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
         return _entered.Task;
     }
 
+    /// <summary>Returns the epoch with which a broker has last entered the roster, or −1.</summary>
+    public static Task<long> ReadOwnEpochAsync(BrokerCluster cluster) => cluster.Retry(async client =>
+    {
+        if (await client.ExistsAsync(Path).ConfigureAwait(false) is null) return -1;
+        var stored = Parse((await client.GetDataAsync(Path).ConfigureAwait(false)).Data, NullLogger.Instance);
+        return stored?.Vouched.GetValueOrDefault(cluster.Self, -1) ?? -1;
+    });
+
     private async Task<bool> UpdateAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
     {
         var epoch = cluster.SelfEpoch;
@@ -61,7 +70,8 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
         try
         {
             var stat = await client.ExistsAsync(Path, watcher).ConfigureAwait(false);
-            var stored = stat is null ? null : Parse((await client.GetDataAsync(Path).ConfigureAwait(false)).Data);
+            var stored = stat is null ? null
+                : Parse((await client.GetDataAsync(Path).ConfigureAwait(false)).Data, log);
             var next = stored ?? StoredRoster.Empty;
             if (epoch != BrokerEpoch.Unknown) next = next.UpdatedBy(cluster.Self, epoch, _live);
             // If the write is denied, new legacy marks still count, but a roster that was never stored doesn't.
@@ -90,7 +100,7 @@ internal sealed class RosterWatch(BrokerCluster cluster, Action<Roster> report, 
         w.WriteEndObject();
     }));
 
-    private StoredRoster? Parse(Blob data)
+    private static StoredRoster? Parse(Blob data, ILogger log)
     {
         try
         {

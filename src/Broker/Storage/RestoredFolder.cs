@@ -1,0 +1,77 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Reference.Hosting;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Notices that a log directory comes from a backup. Its logs then agree with their ledger, but may be older
+/// than the other replicas, so the broker must report them.</summary>
+[Rule("LOG-DIR-9")]
+internal static class RestoredFolder
+{
+    /// <summary>Exists from the moment a restore is noticed until the controller knows of it.</summary>
+    public const string Mark = ".restored";
+
+    /// <summary>Holds the broker epoch of the last clean shutdown.</summary>
+    private const string EpochFile = ".broker-epoch";
+
+    /// <summary>Follows the mark of a clean shutdown. It needs no flush, since a start does without it.</summary>
+    public static void NoteEpoch(IDisk disk, long epoch)
+    {
+        using var file = disk.Open(EpochFile, create: true);
+        file.SetLength(0);
+        file.Write(0, System.Text.Encoding.ASCII.GetBytes($"{epoch}\n"));
+    }
+
+    /// <summary>Marks a restored directory, and deletes the files that may not fit its segments.</summary>
+    /// <param name="lastEpoch">The broker's latest epoch according to the ensemble, or −1.</param>
+    public static void Prepare(FolderSurvey found, long lastEpoch, ILogger log)
+    {
+        var disk = found.Disk;
+        // Each start writes the boot id anew, so that file is a copy only at the first.
+        var isRestored = disk.Exists(Mark) || (LogFolder.WasStoppedCleanly(disk)
+            ? EpochOfShutdown(disk) < lastEpoch
+            : disk.IsCopy(LogFolder.BootIdFile));
+        if (isRestored && !found.IsBackFromKafka)
+        {
+            log.LogWarning("{Folder} is a copy of a running broker's folder, or older than this broker's last run. The "
+                + "broker verifies all its records, and leads only where no other replica has more", disk.Root);
+            using (disk.Open(Mark, create: true)) { }
+            disk.Delete(LogFolder.CleanShutdown);
+            disk.Delete(LogFolder.BootIdFile);
+            disk.Delete(OffsetCheckpoint.RecoveryPoint);
+            disk.FlushFolder("");
+            foreach (var partition in found.Partitions) KeepOnlySegments(disk, $"{partition}");
+        }
+        if (disk.Exists(EpochFile)) disk.Delete(EpochFile);
+    }
+
+    /// <summary>A file from before the shutdown doesn't count, because an older release has run since.</summary>
+    private static long? EpochOfShutdown(IDisk disk)
+    {
+        if (!disk.Exists(EpochFile)) return null;
+        using (IFile file = disk.Open(EpochFile, create: false), mark = disk.Open(LogFolder.CleanShutdown, false))
+            if (file.ModifiedMs < mark.ModifiedMs) return null;
+        return TextFile.Read(disk, EpochFile) is [.. var digits, '\n']
+            && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : null;
+    }
+
+    /// <summary>Each file was copied at another moment. So the indexes are rebuilt, and a segment goes if compaction
+    /// has merged it into an earlier one meanwhile.</summary>
+    private static void KeepOnlySegments(IDisk disk, string folder)
+    {
+        var (names, end) = (disk.List(folder), 0L);
+        foreach (var file in names.Select(LogFiles.OfSegment))
+        {
+            if (file is not (var baseOffset, Segment.LogSuffix)) continue;
+            using var segment = Segment.Open(disk, folder, baseOffset);
+            if (baseOffset < end) segment.Delete();
+            else end = TornSegment.Scan(segment, from: long.MaxValue).End;
+        }
+        foreach (var name in disk.List(folder).Where(IsDerived)) disk.Delete($"{folder}/{name}");
+        disk.FlushFolder(folder);
+
+        static bool IsDerived(string name) => name is CompactionProgress.Name
+            || LogFiles.OfSegment(name) is (_, Segment.IndexSuffix or Segment.TimeIndexSuffix);
+    }
+}
