@@ -7,6 +7,9 @@ namespace Reference.Deterministic.Machines;
 /// </summary>
 internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDisk, IDevice
 {
+    /// <summary>The size that a disk with limited space reports, and from which a broker derives its reserve.</summary>
+    public const int TotalBytes = 512 * 1024;
+
     private const int MinFlushUs = 100, MaxFlushUs = 3000, SlowUs = 50_000, StallUs = 1_600_000;
     private const int InputOutputError = 5;
 
@@ -14,6 +17,7 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
     private (Func<string, CallKind, bool> Hits, int MaxUs, Task Until) _crawl =
         ((_, _) => false, 0, Task.CompletedTask);
     private readonly List<(Process Process, Task Done)> _flushes = [];
+    private (string Mount, long Bytes)? _limit;
     private long _flushesBegun;
     private Task _stall = Task.CompletedTask;
     private Task? _ofThisCall;
@@ -34,6 +38,12 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
     /// <summary>Whether the disk is full. On a full disk, every write that would make a file longer fails.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>Whether servers can ask for the free space. It runs out only after <see cref="Fill"/>.</summary>
+    public bool HasLimitedSpace { get; set; }
+
+    /// <summary>The mount on which all writes fail, if there is one.</summary>
+    public string? ReadOnlyMount { get; set; }
+
     /// <summary>How much longer than usual each asynchronous flush takes.</summary>
     public long SlownessUs { get; set; }
 
@@ -53,12 +63,15 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
     public void LosePower() => LosePower(scheduler.Random);
 
     /// <summary>Returns the content of each file.</summary>
-    public Dictionary<string, byte[]> Copy() => Files.ToDictionary(path => path, path =>
-    {
-        var bytes = new byte[Find(path).Length];
-        Find(path).Read(0, bytes);
-        return bytes;
-    });
+    public Dictionary<string, byte[]> Copy() => Files.ToDictionary(path => path, BytesOf);
+
+    /// <summary>Takes all free space of the mount that has a file. Deleting files frees some again.</summary>
+    public void Fill(string path) => _limit = (MountOf(path), UsedOn(MountOf(path)));
+
+    public void Enlarge() => _limit = null;
+
+    public override (long Total, long Usable)? SpaceAt(string path) => !HasLimitedSpace ? null
+        : (TotalBytes, _limit is var (mount, bytes) && MountOf(path) == mount ? bytes - UsedOn(mount) : TotalBytes);
 
     /// <summary>Replaces all files by a <see cref="Copy"/>.</summary>
     public void Restore(Dictionary<string, byte[]> files)
@@ -88,7 +101,7 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
     public void Hang(string path, Task until)
     {
         if (scheduler.Random.Next(2) == 0) _ofThisCall = until;
-        else _hang = (Mounts.First(mount => path.StartsWith(mount, StringComparison.Ordinal)), until);
+        else _hang = (MountOf(path), until);
     }
 
     /// <summary>Either delays all calls a little, or some for longer than an event loop waits. The current call is
@@ -107,9 +120,9 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
 
     protected override bool MayChange() => scheduler.IsOnOwnThread();
 
-    protected override int RoomFor(int bytes)
+    protected override int RoomFor(string path, int bytes)
     {
-        if (!IsFull) return bytes;
+        if (!IsFull && !(_limit is not null && SpaceAt(path)?.Usable < bytes)) return bytes;
         Refusals++;
         return scheduler.Random.Next(bytes);
     }
@@ -138,11 +151,17 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
         calls.Reach(this, path, kind);
         var (own, fails, crawls) = (_ofThisCall, _failsThisCall, _crawlsThisCall);
         (_ofThisCall, _failsThisCall, _crawlsThisCall) = (null, false, false);
+        fails |= kind == CallKind.Stores && ReadOnlyMount is not null && ReadOnlyMount == MountOf(path);
         if (fails) return Task.FromException(DiskException.Of(path, new IOException("EIO", InputOutputError)));
         if (!_hang.Until.IsCompleted && path.StartsWith(_hang.Prefix, StringComparison.Ordinal)) return _hang.Until;
         crawls |= !_crawl.Until.IsCompleted && _crawl.Hits(path, kind);
         return own ?? (crawls ? Process.Running.Sleep(scheduler.Random.Next(_crawl.MaxUs)) : null);
     }
+
+    private string MountOf(string path) => Mounts.First(mount => path.StartsWith(mount, StringComparison.Ordinal));
+
+    private long UsedOn(string mount) =>
+        Files.Where(path => MountOf(path) == mount).Select(Find).Sum(file => Math.Max(file.Used, file.Reserved));
 
     private async Task FlushAfter(Task delay)
     {

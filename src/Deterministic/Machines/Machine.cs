@@ -40,6 +40,9 @@ internal sealed class Machine
     /// <summary>The ensemble server that the process runs, if it has opened one.</summary>
     public EnsembleServer? EnsembleServer { get; private set; }
 
+    /// <summary>The broker or node that the process runs, if it has opened one.</summary>
+    public KafkaNode? Node { get; private set; }
+
     public bool IsServing => Process is not null && _isServing();
 
     public bool IsStopping => _stop.Task.IsCompleted;
@@ -65,7 +68,7 @@ internal sealed class Machine
     public void Kill(bool losesPower = false)
     {
         Process?.Kill();
-        (Process, EnsembleServer) = (null, null);
+        (Process, EnsembleServer, Node) = (null, null, null);
         _network.Close(Number, losesPower);
         if (!losesPower) return;
         Disk.LosePower();
@@ -93,19 +96,29 @@ internal sealed class Machine
         Func<BrokerObservers, BrokerObservers>? addObservers = null, StorageLimits? storage = null,
         EnsembleTestHooks? hooks = null, Func<IRequestHandler, IRequestHandler>? intercept = null)
     {
+        var states = FolderStates.Unchecked;
+        if (Disk.HasLimitedSpace)
+        {
+            settings = settings with { OtherLogDirs = [.. logDirs[1..].Select(folder => folder.Root)] };
+            (states, settings) = FolderStates.Check(settings, FolderAt);
+            logDirs = [.. settings.LogDirs.Select(FolderAt)];
+        }
         using var watch = new BrokerDiagnostics(settings);
         var observers = addObservers?.Invoke(watch.Observers) ?? watch.Observers;
         await using var node = new KafkaNode(settings, Network, FolderAt, Clock, logs, NewBroker) { Hooks = hooks };
         node.Open();
-        EnsembleServer = node.Controller?.Server;
+        (Node, EnsembleServer) = (node, node.Controller?.Server);
         await await WhenAny(node.StartAsync(), _stop.Task);
         _isServing = () => !IsStopping;
+        if (Disk.HasLimitedSpace && !IsStopping)
+            Process!.Start(() => states.RunAsync(Clock, logs.CreateLogger("log"), CancellationToken.None));
         if (!IsStopping) await await WhenAny(node.Failed, _stop.Task);
         await node.StopAsync();
 
         KafkaBroker NewBroker(BrokerSettings own) => new(own, Network, logDirs[0], Clock, logs, observers)
         {
             OtherDisks = logDirs[1..],
+            FolderStates = states,
             Storage = storage ?? new(),
             Intercept = intercept ?? (handler => handler),
         };

@@ -43,6 +43,14 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.Nodes.KnownControllers", "MoveNext", "Learn"),
         LeftOut("refused-leaver", "A controller doesn't start with the file that removes it.",
             "Broker.Nodes.NodeStorage", "CheckListed", "Lists"),
+        LeftOut("reused-producer-id", "A restored ensemble gives out producer ids again.",
+            "Broker.Cluster.ProducerIds/<ReadAsync>", "MoveNext", "MayBeRestored"),
+        LeftOut("unreported-log", "A replica doesn't say what it has, so none leads after a hot backup.",
+            "Broker.Partitions.LeaderAndIsrAnswers", "Of", "NeedsLog"),
+        LeftOut("trusted-backup", "A broker doesn't notice that its folder comes from a backup.",
+            "Broker.KafkaBroker/<OpenLogs>", "MoveNext", "Prepare"),
+        LeftOut("stale-date", "A coordinator stores times by the date at which it started.",
+            "Broker.Groups.CoordinatorLoop", "get_WallOffsetMs", "get_WallOffsetMs"),
     ];
 
     /// <summary>The bugs for the check of the storage. Each leaves out a call.</summary>
@@ -141,6 +149,9 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.RequestTable", "ListVersions", "get_IsEnsembleStalling"),
         LeftOut("stalled-reads", "A leader whose requests to the ensemble stall never learns of its successor.",
             "Broker.Cluster.BrokerCluster/", "MoveNext", "get_IsStalling"),
+        LeftOut("unwatched-role", "A node runs on when its controller fails.", "Broker.KafkaNode", "Open", "Run"),
+        new("lost-setting", "A broker overwrites settings that another has changed since it read them.",
+            "Reference.Broker.Cluster.ConfigWriter/<PlanAsync>", Getter + nameof(Mistakes.Version)),
         new("repeated-add", "Each partition joins a transaction by itself, and a retry queues behind its first try.",
             "Reference.Broker.Transactions.TransactionApis", nameof(Mistakes.SendAsync)),
     ];
@@ -172,6 +183,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     private static IEnumerable<Instruction> Nothing(MethodReference called) => Enumerable
         .Repeat(OpCodes.Pop, called.Parameters.Count + (called.HasThis ? 1 : 0))
         .Concat(called.ReturnType.MetadataType == MetadataType.Void ? []
+            : called.ReturnType.MetadataType == MetadataType.Int64 ? [OpCodes.Ldc_I4_0, OpCodes.Conv_I8]
             : [called.ReturnType.IsValueType ? OpCodes.Ldc_I4_0 : OpCodes.Ldnull])
         .Select(code => Instruction.Create(code));
 
@@ -229,6 +241,9 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             where TKey : notnull => ((Batcher<TKey, TItem, TResult>)batcher).Request(key, [.. items]);
 
         public static int ZooKeeperSessionTimeoutMs(object settings) => 6000;
+
+        /// <summary>Makes a write to a znode unconditional.</summary>
+        public static int Version(ref Coordination.Stat stat) => -1;
 
         public static bool TailKept(object folders) => true;
 

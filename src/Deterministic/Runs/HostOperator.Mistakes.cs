@@ -151,5 +151,5 @@ internal sealed partial class HostOperator
     private static partial Regex Destructive();
 
     [GeneratedRegex(@"\.log$|/(log|snapshot)\.[0-9a-f]+$")]
-    private static partial Regex LogOrSnapshot();
+    public static partial Regex LogOrSnapshot();
 }

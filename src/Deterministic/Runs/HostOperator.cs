@@ -124,7 +124,7 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
     }
 
     /// <summary>Stops a server, and counts that among its outages.</summary>
-    private static async Task StopAsync(Server server, string what)
+    public static async Task StopAsync(Server server, string what)
     {
         server.Outages++;
         server.Stop();
@@ -133,18 +133,18 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
         server.Log(LogLine.OfFault, $"the operator stops the server, and {what}");
     }
 
-    private Task UntilAsync(Func<bool> isDone, string otherwise) =>
+    public Task UntilAsync(Func<bool> isDone, string otherwise) =>
         UntilAsync(() => Task.FromResult(isDone() ? null : otherwise));
 
     /// <summary>Polls until the problem is gone. The timeout outlasts the faults of one simulated minute.</summary>
-    private async Task UntilAsync(Func<Task<string?>> findProblem)
+    public async Task UntilAsync(Func<Task<string?>> findProblem)
     {
         for (var end = access.Clock.NowMs + PatienceMs; await findProblem() is { } problem; await Sleep(PollMs))
             if (access.Clock.NowMs > end)
                 run.Checker.NotHealed($"the operator has waited for {PatienceMs / 1000} s, but {problem}");
     }
 
-    private Server[] Shuffled(IEnumerable<Server> servers) => [.. servers.OrderBy(_ => Random.Next())];
+    public Server[] Shuffled(IEnumerable<Server> servers) => [.. servers.OrderBy(_ => Random.Next())];
 
     private Task PauseAsync() => Sleep(Random.Next(MaxPauseMs));
 

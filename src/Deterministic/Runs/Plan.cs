@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Reference.Deterministic.Drills;
 
 namespace Reference.Deterministic.Runs;
 
@@ -57,6 +58,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
     internal const int FourthServer = Clients + 1, FifthServer = Clients + 2;
     private const int MinutesPerRun = 2, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
+    private const int DisastersPerRun = 3;
 
     /// <summary>
     /// The later kinds of fault must last long, or begin at a call, so bursts don't use them.
@@ -80,6 +82,10 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     /// <summary>Whether a client also writes to topics with Kafka's default settings.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool HasDefaultTopics { get; init; }
+
+    /// <summary>The disasters with which the run ends, after all other checks.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Disaster[]? Disasters { get; init; }
 
     /// <summary>The run's only bug, if any: an id from the zoo, or one of the simulator's planted bugs.</summary>
     [JsonInclude]
@@ -116,6 +122,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
                 Mix = mix,
                 DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MaxSlownessMs) : 0,
                 HasTwoLogDirs = hasTwoLogDirs,
+                Disasters = mix is { LivesWithFaults: true, EndsInOverload: false }
+                    ? DisastersOf(mix, hasTwoLogDirs, new(runSeed)) : null,
             };
         }
     }
@@ -149,6 +157,9 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
 
     private IEnumerable<Plan> Smaller()
     {
+        if (Disasters is not null && Minutes > 0) yield return this with { Minutes = 0, Faults = [] };
+        foreach (var disaster in Disasters ?? [])
+            yield return this with { Disasters = [.. Disasters!.Except([disaster])] };
         if (!Faults.IsEmpty) yield return this with { Minutes = 1, Faults = [] };
         var minutes = Enumerable.Range(0, Minutes > 1 ? Minutes : 0).Reverse().ToList();
         foreach (var minute in minutes) yield return Only([minute]);
@@ -179,6 +190,11 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         return all.Select((procedure, i) =>
             new Fault(i % minutes * MinuteMs, 0, FaultKind.Operator, machines[i % minutes]) { Procedure = procedure });
     }
+
+    private static Disaster[] DisastersOf(Mix mix, bool hasTwoLogDirs, Random random) => mix.Shape == Shape.NoBrokers
+        ? [Disaster.RestoreColdBackup, Disaster.RestoreHotBackup]
+        : [.. Enum.GetValues<Disaster>().Where(disaster => hasTwoLogDirs || disaster != Disaster.FailFolder)
+            .OrderBy(_ => random.Next()).Take(DisastersPerRun)];
 
     /// <summary>These follow a minute's bursts, amid which a server seldom lives to see a stall's deadline.</summary>
     private static IEnumerable<Fault> LongStalls(int minutes) =>

@@ -18,6 +18,8 @@ namespace Reference.Deterministic.Runs;
 /// values in a calm run, and are short in others.</remarks>
 internal sealed class Server
 {
+    public const int SegmentBytes = 8 * 1024, ExpiryCheckMs = 50_000;
+
     private const int PeerPort = 2888, RestartUs = 2_000_000, ControllerIds = 10;
 
     private static readonly StorageLimits AsIfLarge =
@@ -57,6 +59,9 @@ internal sealed class Server
     /// <summary>Whether the simulation has corrupted a file of this server. If so, the server may stop and report the
     /// damage.</summary>
     public bool IsCorrupted { get; set; }
+
+    /// <summary>Whether the server has run on a backup. It may then ask to have its newer metadata removed.</summary>
+    public bool IsRestored { get; set; }
 
     /// <summary>The calls for which the disk has reported an error to the running process, which may then stop.
     /// </summary>
@@ -105,6 +110,9 @@ internal sealed class Server
 
     /// <summary>An ensemble server that has lost its disk serves a moment before it can vote again.</summary>
     public bool IsReady => IsServing && _machine.EnsembleServer?.Monitored.WhyNotReady is null;
+
+    /// <summary>What <c>/health</c> would report without asking the event loops.</summary>
+    public string? WhyNotHealthy => (_machine.Node?.Monitored ?? _machine.EnsembleServer?.Monitored)?.WhyNotHealthy;
 
     public string Name => Plan.NameOf(Machine);
 
@@ -161,6 +169,11 @@ internal sealed class Server
     public void Retire()
     {
         IsRetired = true;
+        EmptyEnsembleFolder();
+    }
+
+    private void EmptyEnsembleFolder()
+    {
         if (!IsBroker) EmptyDisk();
         else LogDirs[0].DeleteFolder(FolderSurvey.EnsembleFolder);
         Disk.FlushFolder("");
@@ -181,8 +194,11 @@ internal sealed class Server
         Log(LogLine.OfFault, $"the process ends: {e.Message}");
         Kill();
         if (e is CorruptFileException or UserError && IsCorrupted) EmptyDisk();
+        else if (e is UserError && IsRestored && e.Message.Contains("older backup", StringComparison.Ordinal))
+            EmptyEnsembleFolder();
         else if (e is UserError && Mistake is not null) Mistake.Refusal = e.Message;
-        else if (!(e is DiskException disk && (disk.IsFull || FailedCalls.Count > 0))) _run.Crashed(this, e);
+        else if (!(e is DiskException disk && (disk.IsFull || FailedCalls.Count > 0 || Disk.ReadOnlyMount is not null)))
+            _run.Crashed(this, e);
         _run.Scheduler.After(RestartUs, Start);
     }
 
@@ -247,16 +263,16 @@ internal sealed class Server
             CheckInvariants = true,
             MinInsyncReplicas = 2,
             LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue,
-            LogSegmentBytes = 8 * 1024,
+            LogSegmentBytes = SegmentBytes,
             LogPreallocate = _run.Plan.Mix is { Preallocates: true },
             OffsetsTopicNumPartitions = 1,
-            OffsetsTopicSegmentBytes = 8 * 1024,
+            OffsetsTopicSegmentBytes = SegmentBytes,
             LeaderImbalanceCheckIntervalSeconds = 45,
             ReplicaFetchWaitMaxMs = 8000,
             HighWatermarkCheckpointIntervalMs = 25_000,
-            TransactionLogSegmentBytes = 8 * 1024,
-            OffsetsRetentionCheckIntervalMs = 50_000,
-            TransactionalIdExpirationCheckIntervalMs = 50_000,
+            TransactionLogSegmentBytes = SegmentBytes,
+            OffsetsRetentionCheckIntervalMs = ExpiryCheckMs,
+            TransactionalIdExpirationCheckIntervalMs = ExpiryCheckMs,
             GroupMinSessionTimeoutMs = 1000,
         };
         if (IsHurried)
@@ -287,6 +303,7 @@ internal sealed class Server
         if (IsNode && (Mistake ?? new()).Cluster is { } cluster)
             new NodeStorage(settings, _machine.FolderAt).Format(cluster, [], []);
         var duties = Duties = new(NewWatch(), settings) { OwesLossReport = Duties?.OwesLossReport ?? _owesLossReport };
+        if (IsWatched) Process!.Start(new RoleWatch(NewWatch(), _machine).RunAsync);
         return _machine.RunBroker(settings, Logs, LogDirs, own => !IsWatched ? own : duties.AddTo(own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.

@@ -11,25 +11,22 @@ namespace Reference.Deterministic.Visitors;
 internal sealed class Caretaker(Visit visit) : Visitor(visit)
 {
     private const string Name = $"{OddRequests.Prefix}-caretaker", Guarded = $"{Name}-guarded";
-    private const sbyte TransactionKey = 1, TopicResource = 2, Read = 3, Allow = 3;
+    private const string ListSetting = "follower.replication.throttled.replicas";
+    private const sbyte TransactionKey = 1, TopicResource = 2, Read = 3, Allow = 3, AppendToList = 2;
 
-    private readonly List<string> _granted = [];
+    private readonly List<string> _granted = [], _appended = [];
     private int _ids;
 
     private AdminClient Admin => field ??= new(Cluster, TimeoutMs);
 
     public override async Task ReadBackAsync()
     {
-        // The last ACL may be on its way to the broker that responds.
-        var missing = _granted.ToList();
-        for (var endMs = Clock.NowMs + TimeoutMs; missing is not [] && Clock.NowMs < endMs;)
-        {
-            var found = await Admin.DescribeAclsAsync(new() { ResourceName = Guarded });
-            missing = [.. _granted.Except(found.SelectMany(topic => topic.Acls, (_, acl) => acl.Principal))];
-            if (missing is not []) await Clock.Delay(TimeoutMs / 10, default);
-        }
-        foreach (var lost in missing)
-            Visit.Checker.Report(ProblemKind.WentBack, $"the ACL of {lost} was acknowledged, but is gone");
+        await ExpectAsync("the ACL of", _granted, async () =>
+            (await Admin.DescribeAclsAsync(new() { ResourceName = Guarded }))
+            .SelectMany(topic => topic.Acls, (_, acl) => acl.Principal));
+        await ExpectAsync($"in {ListSetting}, the entry", _appended, async () =>
+            (await Admin.DescribeTopicAsync(CarelessProducer.Topic)).Configs
+            .Where(config => config.Name == ListSetting).SelectMany(config => config.Value!.Split(',')));
     }
 
     protected override async Task StepAsync()
@@ -38,13 +35,27 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
         {
             await Cluster.RefreshAsync([]);
             await Any<Func<Task>>(FindByTimeAsync, StoreOffsetInZnodeAsync, SetAndRemoveQuotaAsync,
-                CommitToDeletedTopicAsync, DeleteOffsetAsync, RepeatEndAsync, RaceForAclsAsync)();
+                CommitToDeletedTopicAsync, DeleteOffsetAsync, RepeatEndAsync, RaceForAclsAsync,
+                RaceForSettingsAsync)();
             Successes++;
         }
         catch (KafkaException)
         {
             // There is no controller, or no leader.
         }
+    }
+
+    /// <summary>The last change may still be on its way to the broker that responds.</summary>
+    private async Task ExpectAsync(string what, List<string> acknowledged, Func<Task<IEnumerable<string>>> read)
+    {
+        var missing = acknowledged.ToList();
+        for (var endMs = Clock.NowMs + TimeoutMs; missing is not [] && Clock.NowMs < endMs;)
+        {
+            missing = [.. acknowledged.Except(await read())];
+            if (missing is not []) await Clock.Delay(TimeoutMs / 10, default);
+        }
+        foreach (var lost in missing)
+            Visit.Checker.Report(ProblemKind.WentBack, $"{what} {lost} was acknowledged, but is gone");
     }
 
     private Task FindByTimeAsync() => Admin.OffsetAsync(Workload.Keyed, 0, Clock.WallMs - Random.Next(30_000));
@@ -74,6 +85,18 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
     /// <summary>All brokers edit the same znode at once, so most must read it again.</summary>
     private Task RaceForAclsAsync() =>
         Substitutes.ForTask.WhenAll(Enumerable.Range(1, Visit.Access.Brokers.Count).Select(CreateAclAsync));
+
+    /// <summary>All brokers append to the same setting at once. The entries name a broker that doesn't exist.
+    /// </summary>
+    private Task RaceForSettingsAsync() =>
+        Substitutes.ForTask.WhenAll(Enumerable.Range(1, Visit.Access.Brokers.Count).Select(async broker =>
+        {
+            ChangedConfig entry = new() { Name = ListSetting, Operation = AppendToList, Value = $"{++_ids}:99" };
+            ChangedResource topic = new() { Type = TopicResource, Name = CarelessProducer.Topic, Configs = [entry] };
+            if (await Ask(broker, Apis.IncrementalAlterConfigs, new() { Resources = [topic] })
+                is { Results: [{ Error: 0 }] })
+                _appended.Add(entry.Value);
+        }));
 
     private async Task CreateAclAsync(int broker)
     {

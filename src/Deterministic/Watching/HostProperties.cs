@@ -37,4 +37,12 @@ internal static class HostProperties
     [Rule("LIMIT-INV-10")]
     public static readonly Property RequestsTakeEffectInOrder =
         new("LIMIT-INV-10", "the requests that a client pipelines on one connection take effect in order");
+
+    [Rule("LIMIT-INV-11")]
+    public static readonly Property RecoveriesEndWell =
+        new("LIMIT-INV-11", "after a recovery, replicas agree, and have each write that the disaster has spared");
+
+    [Rule("LIMIT-INV-12")]
+    public static readonly Property FailedRolesShow =
+        new("LIMIT-INV-12", "a role that has failed soon ends its process, or fails /health");
 }

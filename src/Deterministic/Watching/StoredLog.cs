@@ -15,13 +15,16 @@ internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
 
     /// <summary>The offset after the last batch.</summary>
     public long End => Segments is [.., var (first, path)]
-        ? BatchesIn(BytesOf(path)).Select(batch => batch.Next).LastOrDefault(first)
+        ? BatchesIn(disk.BytesOf(path)).Select(batch => batch.Next).LastOrDefault(first)
         : 0;
 
     public List<(int Epoch, long Start)> Epochs =>
         [.. LinesOf(disk.Files.Where(IsOwn), LeaderEpochFile.Name).Select(w => (int.Parse(w[0]), long.Parse(w[1])))];
 
-    private List<(long First, string Path)> Segments =>
+    public IEnumerable<ReadOnlyMemory<byte>> Batches =>
+        Segments.SelectMany(segment => BatchesIn(disk.BytesOf(segment.Path)), (_, batch) => batch.Bytes);
+
+    public List<(long First, string Path)> Segments =>
     [
         .. disk.Files.Where(path => path.EndsWith(Segment, StringComparison.Ordinal) && IsOwn(path))
             .Select(path => (long.Parse(Path.GetFileNameWithoutExtension(path)), path)),
@@ -60,7 +63,7 @@ internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
     {
         var segments = Segments;
         return [.. segments.Skip(segments.FindLastIndex(segment => segment.First <= from))
-            .SelectMany(segment => BatchesIn(BytesOf(segment.Path)))
+            .SelectMany(segment => BatchesIn(disk.BytesOf(segment.Path)))
             .Where(batch => from < batch.Next && batch.Next <= end)];
     }
 
@@ -70,13 +73,6 @@ internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
     private IEnumerable<string[]> LinesOf(IEnumerable<string> paths, string name) =>
         from path in paths
         where path.EndsWith(name, StringComparison.Ordinal)
-        from line in Encoding.UTF8.GetString(BytesOf(path)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
+        from line in Encoding.UTF8.GetString(disk.BytesOf(path)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
         select line.Split(' ');
-
-    private byte[] BytesOf(string path)
-    {
-        var bytes = new byte[disk.Find(path).Length];
-        disk.Find(path).Read(0, bytes);
-        return bytes;
-    }
 }

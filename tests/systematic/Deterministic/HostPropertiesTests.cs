@@ -79,6 +79,18 @@ public class HostPropertiesTests
     public void An_EndTxn_that_overtakes_its_connections_Produce_requests_is_found() =>
         Assert.Matches("^LIMIT-INV-10.*EndTxn", FirstFinding(Visited(Visiting.CarelessProducer, "overtaken-request")));
 
+    [Fact, Trait("Rule", "LIMIT-INV-12"), Trait("Tier", "Full")]
+    public void A_node_that_stays_healthy_after_its_controller_has_failed_is_found() => Assert.StartsWith(
+        "LIMIT-INV-12", FirstFinding(new(1, 1, BrokersFlush: false, [new(0, 20_000, FaultKind.FullDisk, 4)])
+        {
+            Bug = "unwatched-role",
+            Mix = new(Focus.Ensemble, 0, ZnodeMs: 40, SnapCount: 10, 0) { Nodes = Nodes.Combined },
+        }));
+
+    [Fact, Trait("Rule", "CTRL-CONFIG-3"), Trait("Tier", "Full")]
+    public void A_setting_that_a_concurrent_IncrementalAlterConfigs_overwrites_is_found() => Assert.Contains(
+        "was acknowledged, but is gone", FirstFinding(Visited(Visiting.Operator, "lost-setting") with { Minutes = 1 }));
+
     [Theory, Trait("Rule", "CTRL-REACH-10"), Trait("Tier", "Full"), InlineData(4), InlineData(5), InlineData(6)]
     public void Writes_resume_beside_a_combined_node_with_a_wrong_MTU(int machine) =>
         Assert.Empty(Correct.Run(WrongMtu(machine, bug: null)).Findings);

@@ -17,7 +17,10 @@ public class SimulatorTests
 
     /// <summary>Each plan names the one bug that takes effect.</summary>
     private static readonly Lazy<Simulator> Planted = new(() =>
-        new([.. PlantedBug.Named("early-ack", "lost-wake-up"), .. PlantedBug.OfSlowCalls, .. PlantedBug.OfDuties]));
+        new([
+            .. PlantedBug.Named("early-ack", "lost-wake-up"), .. PlantedBug.OfSlowCalls, .. PlantedBug.OfDuties,
+            .. PlantedBug.OfOperation,
+        ]));
 
     [Fact]
     public void Two_runs_of_one_plan_are_identical_and_correct()

@@ -146,7 +146,8 @@ public static class SimulateCommand
         Screen.Line($"with idle time skipped, {runs.Sum(run => run.SimulatedMs) / 60_000.0:N1} minutes passed on the "
             + $"clocks of {Checking.Words.Count(runs.Count, "cluster")}");
         Screen.Line($"clusters of nodes with process.roles: {runs.Count(run => run.Plan.Mix!.Nodes != Nodes.None)}; "
-            + $"with an operator who edits files and swaps disks: {runs.Count(run => run.Plan.Mix!.HasOperator)}");
+            + $"with an operator who edits files and swaps disks: {runs.Count(run => run.Plan.Mix!.HasOperator)}; "
+            + $"with disasters: {runs.Count(run => run.Plan.Disasters is not null)}");
         PrintCoverage("rules ran", simulator.Rules.Count, report.RulesNeverRun);
         PrintCoverage("kinds of input reached a core", simulator.Cores.Inputs.Count, report.InputsNeverTaken);
         PrintCoverage("branches of the cores were taken", simulator.Cores.Branches, report.BranchesNeverTaken);

@@ -1,0 +1,182 @@
+using Reference.Clients.Kafka;
+using Reference.Deterministic.Runs;
+using Reference.Deterministic.Scheduling;
+using Reference.Replication.Groups;
+
+namespace Reference.Deterministic.Drills;
+
+/// <summary>The disasters after which servers have older or fewer files than they had.</summary>
+internal sealed partial class RecoveryDrill
+{
+    private async Task RestoreColdBackupAsync()
+    {
+        await StopAsync(run.Servers, "takes a backup");
+        var backup = await BackUpAsync();
+        Start(run.Servers);
+        await RestoreAllAsync(backup, [backup], isExact: true);
+    }
+
+    private async Task RestoreHotBackupAsync()
+    {
+        var backup = await BackUpAsync();
+        await RestoreAllAsync(backup, [backup], isExact: false);
+    }
+
+    private async Task RestoreDifferentAgesAsync()
+    {
+        var older = await BackUpAsync();
+        await AgeBackupAsync();
+        Backup[] both = [older, await BackUpAsync()];
+        await RestoreAllAsync(Random.Any(both), both, isExact: false);
+    }
+
+    /// <summary>Some operators skip the manual's step of marking the brokers' folders. They must keep clients away
+    /// until all brokers run, and no broker may have missed records.</summary>
+    private async Task RestoreMetadataAsync()
+    {
+        var (backup, marks) = (await BackUpAsync(), Random.Next(2) == 0);
+        await AgeBackupAsync();
+        Server[] behind = marks ? [Operator.Shuffled(run.Brokers)[0]] : [];
+        await StopAsync(behind, "leaves it down");
+        await WriteAsync();
+        await RestoreAsync(backup, []);
+        foreach (var server in behind) server.Outages--;
+        foreach (var folder in marks ? run.Brokers.SelectMany(broker => broker.LogDirs) : [])
+            folder.Open(Broker.Storage.RestoredFolder.Mark, create: true).Dispose();
+        if (marks) _clients.Start();
+        await StartInTurnAsync(run.Servers);
+        await AcceptLossesAsync();
+    }
+
+    /// <param name="isExact">Whether all partitions are from the same moment.</param>
+    private async Task RestoreAllAsync(Backup ofMetadata, Backup[] ofRecords, bool isExact)
+    {
+        await AgeBackupAsync();
+        await RestoreAsync(ofMetadata, ofRecords);
+        _clients.Start(kind => isExact || kind != WriteKind.Transaction);
+        await StartInTurnAsync(run.Servers);
+        await AcceptLossesAsync();
+        if (!isExact && HasBrokers) await AbortHangingTransactionsAsync();
+    }
+
+    /// <summary>Stops all servers and clients, and replaces the servers' files.</summary>
+    /// <param name="ofRecords">The backups from which each broker gets one. With none, it keeps its records.</param>
+    private async Task RestoreAsync(Backup ofMetadata, Backup[] ofRecords)
+    {
+        await StopAsync(run.Servers, "restores it");
+        await _clients.StopAsync();
+        if (run.EnsembleServers is [{ IsNode: false } lone] && Random.Next(2) == 0)
+            ofMetadata.KeepOnlyHistoryOf(lone);
+        foreach (var server in run.Servers)
+            Backup.Restore(server, ofRecords is [] ? null : Random.Any(ofRecords), ofMetadata);
+        _clients.ForgetSince(ofMetadata.BeganUs, kind => kind == WriteKind.Znode);
+        if (ofRecords is [var oldest, ..]) _clients.ForgetSince(oldest.BeganUs, kind => kind != WriteKind.Znode);
+    }
+
+    /// <summary>The other brokers are intact, so this must lose nothing.</summary>
+    private async Task RestoreOneBrokerAsync()
+    {
+        var broker = Operator.Shuffled(run.Brokers)[0];
+        Server[] resting = Random.Next(2) == 0 ? [broker] : [];
+        await StopAsync(resting, "takes a backup");
+        var backup = await Backup.TakeAsync([broker], Random);
+        Start(resting);
+        await AgeBackupAsync();
+        await AwaitHealthAsync();
+        Server[] stopped = Random.Next(2) == 0 ? [broker] : [.. run.Brokers];
+        await StopAsync(stopped, $"restores {broker.Name}");
+        Backup.Restore(broker, backup, metadata: null);
+        await StartInTurnAsync(stopped);
+    }
+
+    /// <summary>Deletes the oldest segments of some brokers by hand. What any replica still has must be served,
+    /// unless the operator has to choose between an earlier start and a later end.</summary>
+    private async Task RemoveSegmentsAsync()
+    {
+        var brokers = Operator.Shuffled(run.Brokers)[Random.Any(0, 0, 1, 2)..];
+        await StopAsync(brokers, "removes its oldest segments");
+        foreach (var (topic, partition) in OwnPartitions)
+        {
+            foreach (var disk in brokers.Select(broker => broker.Disk))
+            {
+                var segments = new Watching.StoredLog(disk, new(topic, partition)).Segments;
+                foreach (var (_, path) in segments.Take(Random.Next(segments.Count)))
+                    foreach (var file in disk.Files.Where(file => Path.ChangeExtension(file, "log") == path).ToList())
+                        disk.Delete(file);
+            }
+            var left = new ReplicaFiles(run.Brokers, new(topic, partition));
+            var start = left.HasObviousLeader ? left.Starts.Min() : left.Starts.Max();
+            _clients.Acknowledged.RemoveAll(write => write.Partition == partition && write.Offset < start);
+        }
+        await StartInTurnAsync(brokers);
+        await AcceptLossesAsync();
+    }
+
+    /// <summary>Sometimes a server restarts during the copy.</summary>
+    private async Task<Backup> BackUpAsync()
+    {
+        var backup = Backup.TakeAsync(Operator.Shuffled(run.Servers), Random);
+        if (Random.Next(3) == 0)
+        {
+            Server[] restarting = [Operator.Shuffled(run.Servers)[0]];
+            await PauseAsync();
+            await StopAsync(restarting, "restarts it");
+            Start(restarting);
+        }
+        return await backup;
+    }
+
+    /// <summary>Lets the cluster go on, with new leaders, producer ids and ISRs.</summary>
+    private async Task AgeBackupAsync()
+    {
+        await WriteAsync();
+        foreach (var server in Operator.Shuffled(run.Servers).Take(Random.Next(4)))
+        {
+            await StopAsync([server], "restarts it");
+            await PauseAsync();
+            Start([server]);
+            await WriteAsync();
+        }
+    }
+
+    /// <summary>Runs the manual's unclean election once all servers run, but not for partitions that should get a
+    /// leader by themselves.</summary>
+    private Task AcceptLossesAsync() => Operator.UntilAsync(async () =>
+    {
+        if (await FindProblemAsync() is not { } problem) return null;
+        if (HasBrokers && run.Servers.All(server => server.IsReady)) await TryAskAsync(ElectAsync);
+        return problem;
+
+        async Task ElectAsync(AdminClient admin)
+        {
+            await Process.Running.Sleep(1_000_000);
+            TopicPartition[] leaderless =
+            [
+                .. from topic in (await admin.MetadataAsync()).Topics
+                   from partition in topic.Partitions
+                   where partition.LeaderId < 0 && !(topic.Name == DrillClients.Name
+                       && new ReplicaFiles(run.Brokers, new(topic.Name, partition.Index)).HasObviousLeader)
+                   select new TopicPartition(topic.Name, partition.Index),
+            ];
+            if (leaderless is []) return;
+            run.Log(Plan.Clients, LogLine.OfFault, $"the operator accepts losses in {string.Join(", ", leaderless)}");
+            await admin.ElectAsync(leaderless, isUnclean: true);
+        }
+    });
+
+    /// <summary>No producer is in a transaction, so one hangs if it outlives its timeout.</summary>
+    private async Task AbortHangingTransactionsAsync()
+    {
+        await Process.Running.Sleep(2 * DrillClients.TransactionMs * 1000L);
+        await AskAsync(async admin =>
+        {
+            foreach (var (partition, producers) in await admin.DescribeProducersAsync(OwnPartitions))
+                foreach (var open in producers.Where(producer => producer.CurrentTxnStartOffset >= 0))
+                {
+                    run.Log(Plan.Clients, LogLine.OfFault, $"the operator aborts a transaction in {partition}");
+                    await admin.AbortTransactionAsync(
+                        partition, open.ProducerId, (short)open.ProducerEpoch, Math.Max(0, open.CoordinatorEpoch));
+                }
+        });
+    }
+}

@@ -1,0 +1,41 @@
+using Reference.Deterministic.Drills;
+using Reference.Deterministic.Runs;
+using static Reference.Systematic.Deterministic.SimulatorTests;
+using Plan = Reference.Deterministic.Runs.Plan;
+
+namespace Reference.Systematic.Deterministic;
+
+/// <summary>Tests the disasters with which some simulated runs end, without the faults before them.</summary>
+[Trait("Rule", "LIMIT-INV-11")]
+public class RecoveryDrills
+{
+    private static IEnumerable<Plan> Plans(int seed) => Plan.Draw(seed, minutes: 10_000)
+        .Where(plan => plan.Disasters is not null).Select(plan => plan with { Minutes = 0, Faults = [] });
+
+    private static IEnumerable<Plan> WithBrokers =>
+        Plans(seed: 1).Where(plan => plan is { Mix.Shape: Shape.OneEnsembleServer, HasTwoLogDirs: true });
+
+    [Fact, Trait("Tier", "Full")]
+    public void A_cluster_recovers_from_each_kind_of_disaster_and_the_run_repeats_exactly()
+    {
+        var runs = Correct.RunAll(Enumerable.Repeat(
+            WithBrokers.First() with { Disasters = Enum.GetValues<Disaster>() }, 2));
+
+        Assert.Empty(runs[^1].Findings);
+        Assert.Single(runs.DistinctBy(run => (run.Digest, run.Steps)));
+        Assert.Empty(new[] { "LOG-DIR-9", "LIMIT-DISK-11", "LIMIT-DISK-12", "CTRL-DISK-4" }.Except(runs[0].Covered));
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData("reused-producer-id", "RestoreMetadata", "lacks the record")]
+    [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
+    [InlineData("trusted-backup", "RestoreOneBroker", "lacks the")]
+    [InlineData("stale-date", "JumpClocks", "although it has committed")]
+    public void A_drill_finds_a_rule_that_is_taken_back(string bug, string disaster, string finding) =>
+        Assert.Contains(finding, FirstFindingAmong(WithBrokers.Where(plan => !plan.Mix!.Preallocates)
+            .Select(plan => plan with { Bug = bug, Disasters = [Enum.Parse<Disaster>(disaster)] })));
+
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-DISK-12")]
+    public void A_hundred_runs_with_disasters_end_with_a_serving_cluster() =>
+        Assert.Empty(Correct.RunAll(Plans(seed: 2).Take(100))[^1].Findings);
+}
