@@ -16,8 +16,8 @@ public sealed partial class HostedPartition
     internal long LastStableOffset => host.Replica.LastStableOffset(State, Transactions);
 
     /// <summary>Returns the aborted transactions for a response that holds these batches.</summary>
-    internal AbortedTransaction[] AbortedIn(StableRead read, RecordSlice sent) =>
-        host.Replica.AbortedIn(log.Transactions, read with { UpTo = sent.NextOffset }) is { IsEmpty: false } aborted
+    internal AbortedTransaction[] AbortedIn(StableRead read, RecordSlice sent, TransactionIndex transactions) =>
+        host.Replica.AbortedIn(transactions, read with { UpTo = sent.NextOffset }) is { IsEmpty: false } aborted
             ? [.. aborted.Select(ToWire)]
             : [];
 

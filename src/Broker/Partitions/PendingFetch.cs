@@ -207,12 +207,13 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         if (FetchRules.Standard.PortionOf(wantedBytes, usedBytes, limit) is not var (maxBytes, isFirst)) return 0;
         var read = new LogRead(wanted.Offset, maxBytes, isFirst, below, IsFollower,
             IsCommitted: wanted.Offset < offer.Fetchable.HighWatermark, MinLentBytes(partition.Worker.Folder.Limits));
-        var slice = ReadLog(partition, read);
+        var (slice, transactions) = ReadLog(partition, read);
         if (slice.Length == 0) return 0;
         Old?.ConvertLater(result, wanted, partition.Settings);
         slices.Add(partition, slice);
         result.Records = slice.Lent is { } file ? new(file, slice.Position, slice.Length) : new(slice.Memory);
-        if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
+        if (IsReadCommitted)
+            result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice, transactions!);
         if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(slice.Length, offer.IsSlowed);
         return slice.Length;
     }
@@ -224,13 +225,19 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             : int.MaxValue;
 
     /// <summary>If the read stalls, the response has no records for the partition.</summary>
-    private RecordSlice ReadLog(HostedPartition partition, LogRead read)
+    /// <returns>The records, and for a read_committed consumer the transactions among them.</returns>
+    private (RecordSlice Slice, TransactionIndex? Transactions) ReadLog(HostedPartition partition, LogRead read)
     {
         LoopBudget.Renew();
-        var slice = partition.Worker.Run((read, partition.Log, Old), static one => one.read.From(one.Log, one.Old));
-        if (!partition.IsParked) return slice.Value;
-        partition.WhenReady(slice, static late => late.Value.Release());
-        return RecordSlice.Empty;
+        var result = partition.Worker.Run((read, partition.Log, Old, IsReadCommitted), static one =>
+        {
+            var slice = one.read.From(one.Log, one.Old);
+            var hasTransactions = one.IsReadCommitted && slice.Length > 0;
+            return (Slice: slice, hasTransactions ? one.Log.Aborted.Covering(one.read.Offset, slice.NextOffset) : null);
+        });
+        if (!partition.IsParked) return result.Value;
+        partition.WhenReady(result, static late => late.Value.Slice.Release());
+        return (RecordSlice.Empty, null);
     }
 
     /// <summary>Returns whether a partition's entry in a fetch response tells the client anything new.</summary>

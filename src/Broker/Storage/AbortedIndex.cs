@@ -13,7 +13,7 @@ internal static class AbortedIndex
     /// <summary>Our own file beside the index, with the index's CRC-32C, big-endian.</summary>
     public const string ChecksumSuffix = ".txncrc";
 
-    private const int EntryBytes = 34;
+    public const int EntryBytes = 34;
 
     public static byte[] Format(IReadOnlyList<AbortedTransaction> entries)
     {

@@ -123,7 +123,7 @@ public sealed class LogCompaction(
                 last.Enqueue(scanner.BaseOffset);
             }
             if (scanner.LastOffset < dirtyFrom || FullAt is not null) continue;
-            if (Transactions.Index.IsAborted(scanner.Producer)) continue;
+            if (Transactions.IsAborted(scanner.Producer)) continue;
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
             if (TryDecompress(bytes.Memory, out var why) is not { } records)
@@ -177,7 +177,7 @@ public sealed class LogCompaction(
     private ArrayBufferWriter<byte>? KeptRecords(ReadOnlyMemory<byte> bytes, long tombstonesBelow, out int count)
     {
         var batch = new RecordBatch(bytes.Span);
-        var isAborted = Transactions.Index.IsAborted(batch.Producer);
+        var isAborted = Transactions.IsAborted(batch.Producer);
         count = isAborted ? 0 : batch.Count;
         if (isAborted) return batch.Count == 0 ? null : new();
         if (TryDecompress(bytes, out _) is not { } records) return null;

@@ -10,9 +10,14 @@ namespace Reference.Broker.Storage;
 /// because <see cref="Producers"/> keeps no more batches than the buffer does.</remarks>
 internal sealed class LogProducers
 {
+    /// <summary>So many of the latest aborted transactions stay in memory, for the consumers at the log's end.
+    /// </summary>
+    public const int AbortsKept = 250;
+
     private readonly Dictionary<long, Recent> _recent = [];
     private Producers _known = Producers.None;
 
+    /// <summary>Lacks the older aborted transactions, which <see cref="AbortedList"/> adds.</summary>
     public TransactionIndex Transactions { get; set; } = TransactionIndex.Empty;
 
     /// <summary>No batch after this offset has a producer id.</summary>
@@ -76,6 +81,17 @@ internal sealed class LogProducers
         }
         Empty(recent);
         (_known, Transactions) = (_known.With(batch), Transactions.With(batch));
+    }
+
+    /// <summary>Drops older aborted transactions whose markers are below an offset, up to which the files have them.
+    /// </summary>
+    [Rule("LOG-TXN-3")]
+    public void ForgetAborts(long storedBelow)
+    {
+        var aborted = Transactions.Aborted;
+        if (aborted.Count < 2 * AbortsKept) return;
+        var count = Math.Min(Transactions.CountAbortedBelow(storedBelow), aborted.Count - AbortsKept);
+        Transactions = Transactions with { Aborted = aborted.RemoveFirst(count) };
     }
 
     public IEnumerable<SnapshotEntry> Snapshot() =>

@@ -32,7 +32,7 @@ public sealed partial class PartitionLog
         var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable)
         {
             Latest = new(bufferBytes),
-            Transactions = new(rules, Transactions, Producers.Known, nowMs, Settings.Compaction.TombstonesKeptMs),
+            Transactions = new(rules, Aborted, Producers.Known, nowMs, Settings.Compaction.TombstonesKeptMs),
         };
         return Task.Run(() =>
         {
@@ -101,7 +101,7 @@ public sealed partial class PartitionLog
             CompactionOutput.Delete(_disk, compacted.Path);
         }
         if (result.Truncations != _truncations) return 0;
-        if (!result.Segments.IsEmpty) _producerFiles.StoreAborted(_segments, Transactions);
+        if (!result.Segments.IsEmpty) StoreAborted(Aborted);
         var below = Compaction.TombstonesBelow(_progress.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         if (!isPartial)
             _progress = new([.. _progress.Passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)],
@@ -144,9 +144,10 @@ public sealed partial class PartitionLog
     {
         _producerFiles.DeleteSnapshots(offset => offset < result.RewrittenUpTo);
         if (result.RemovedAborts.Count == 0) return;
-        var kept = Transactions.Aborted.Where(aborted => !result.RemovedAborts.Contains(aborted.LastOffset));
-        Producers.Transactions = Transactions with { Aborted = [.. kept] };
-        _producerFiles.StoreAborted(_segments, Transactions);
+        _producerFiles.StoreAborted(_segments, one => Aborted.MarkedIn(one.BaseOffset, one.NextOffset).Where(Stays));
+        Producers.Transactions = Transactions with { Aborted = [.. Transactions.Aborted.Where(Stays)] };
+
+        bool Stays(AbortedTransaction aborted) => !result.RemovedAborts.Contains(aborted.LastOffset);
     }
 
     /// <summary>Replaces the files of old segments with a compacted file. After a crash at any moment, the broker can

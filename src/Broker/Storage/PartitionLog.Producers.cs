@@ -12,7 +12,10 @@ public sealed partial class PartitionLog
 
     internal LogProducers Producers { get; private set; } = new();
 
+    /// <inheritdoc cref="LogProducers.Transactions"/>
     internal TransactionIndex Transactions => Producers.Transactions;
+
+    internal AbortedList Aborted => _producerFiles.AbortedOf(Producers);
 
     /// <summary>Lets the log forget the transactions whose markers are committed.</summary>
     internal void NoteHighWatermark(long offset)
@@ -60,9 +63,13 @@ public sealed partial class PartitionLog
     {
         var before = Transactions.Aborted.Count;
         Producers.Add(marker, timestampMs);
-        if (Transactions.Aborted.Count > before)
-            _producerFiles.AppendAborted(Active.BaseOffset, Transactions.Aborted[^1]);
+        if (Transactions.Aborted.Count == before) return;
+        _producerFiles.AppendAborted(Active.BaseOffset, Transactions.Aborted[^1]);
+        Producers.ForgetAborts(_producerFiles.LastStoredAbort + 1);
     }
+
+    private void StoreAborted(AbortedList aborted) =>
+        _producerFiles.StoreAborted(_segments, segment => aborted.MarkedIn(segment.BaseOffset, segment.NextOffset));
 
     /// <summary>Computes the producers and transactions from a snapshot and the batches after it.</summary>
     /// <param name="upTo">The latest offset that the snapshot may have. It must not be above the high watermark,
@@ -73,16 +80,17 @@ public sealed partial class PartitionLog
         _producerFiles.DeleteSnapshots(offset => offset > EndOffset);
         (Producers, var from) = _producerFiles.Load(_segments[0].BaseOffset, Math.Min(upTo, EndOffset));
         _producerFiles.DropSpareSnapshots(_segments, loaded: from);
-        foreach (var segment in _segments.Where(segment => segment.NextOffset > from))
+        byte[]? snapshot = null;
+        _producerFiles.StoreAborted(_segments, segment =>
         {
             if (segment == Active && segment.BaseOffset > from && !_producerFiles.HasSnapshot(segment.BaseOffset))
-            {
-                _producerFiles.StoreAborted(_segments, Transactions);
-                _producerFiles.WriteSnapshot(segment.BaseOffset, Producers);
-            }
-            ReadProducers(segment, from);
-        }
-        _producerFiles.StoreAborted(_segments, Transactions);
+                snapshot = ProducerSnapshot.Format([.. Producers.Snapshot()]);
+            Producers.ForgetAborts(segment.BaseOffset);
+            if (segment.NextOffset > from) ReadProducers(segment, from);
+            return Aborted.MarkedIn(segment.BaseOffset, segment.NextOffset);
+        });
+        Producers.ForgetAborts(EndOffset);
+        if (snapshot is not null) _producerFiles.WriteSnapshot(Active.BaseOffset, snapshot);
     }
 
     private void ReadProducers(Segment segment, long from)
@@ -96,8 +104,11 @@ public sealed partial class PartitionLog
         }
         using var scanner = BatchScanner.Near(segment, from);
         while (scanner.MoveToIntact())
-            if (scanner.LastOffset >= from && scanner.ReadProducer() is { } batch)
-                Producers.Add(batch, scanner.MaxTimestamp);
+        {
+            if (scanner.LastOffset < from || scanner.ReadProducer() is not { } batch) continue;
+            Producers.Add(batch, scanner.MaxTimestamp);
+            if (batch.IsMarker) Producers.Transactions = Transactions.Trim(logStart: 0, _highWatermark);
+        }
     }
 
     /// <summary>Saves the producers as of the log's end. Of the earlier snapshots, those at the start of a segment
@@ -106,7 +117,7 @@ public sealed partial class PartitionLog
     private void SnapshotProducers(long offset)
     {
         if (offset == 0) return;
-        _producerFiles.WriteSnapshot(offset, Producers);
+        _producerFiles.WriteSnapshot(offset, ProducerSnapshot.Format([.. Producers.Snapshot()]));
         var needed = _segments.Select(segment => segment.BaseOffset).Append(offset).ToHashSet();
         _producerFiles.DropSnapshots(other => !needed.Contains(other));
     }

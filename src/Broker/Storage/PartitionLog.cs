@@ -287,7 +287,7 @@ public sealed partial class PartitionLog : IDisposable
         RaiseStart(original.StartOffset);
         Epochs.Replace(original.Epochs.Entries);
         TakeProducersOf(original);
-        _producerFiles.StoreAborted(_segments, Transactions);
+        StoreAborted(original.Aborted);
         Seal();
         Flush();
         _disk.FlushFolder(Folder);

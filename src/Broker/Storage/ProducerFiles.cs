@@ -12,6 +12,7 @@ namespace Reference.Broker.Storage;
 internal sealed class ProducerFiles
 {
     private const int AbortsPerWrite = 100;
+    private const string Temporary = AbortedIndex.Suffix + LogCompaction.Suffix;
 
     private readonly IDisk _disk;
     private readonly string _folder;
@@ -19,6 +20,7 @@ internal sealed class ProducerFiles
     private readonly SortedSet<long> _snapshots = [], _indexes = [], _unflushed = [];
     private readonly Dictionary<long, uint> _checksums = [];        // of the indexes that are known to be right
     private readonly List<AbortedTransaction> _unwritten = [];
+    private ImmutableList<AbortedBlock> _blocks = [];
     private long _unwrittenIn;      // the base offset of their segment, which is the last
 
     /// <param name="names">The names in the log's folder.</param>
@@ -40,37 +42,42 @@ internal sealed class ProducerFiles
 
     public bool HasSnapshot(long offset) => _snapshots.Contains(offset);
 
+    /// <summary>The offset of the last marker that an index has, or −1.</summary>
+    public long LastStoredAbort => _blocks.IsEmpty ? -1 : _blocks[^1].Last.LastOffset;
+
+    public AbortedList AbortedOf(LogProducers state) => new(_disk, _folder, _blocks, state.Transactions);
+
     /// <summary>Restores the latest state that the files give for an offset up to <paramref name="upTo"/>. The caller
-    /// must add the batches from the returned offset on.</summary>
+    /// must add the batches from the returned offset on, in <see cref="StoreAborted"/>.</summary>
     /// <param name="firstOffset">The base offset of the log's first segment.</param>
     public (LogProducers State, long Offset) Load(long firstOffset, long upTo)
     {
-        var aborted = new List<AbortedTransaction>();
+        _blocks = [];
         foreach (var baseOffset in _indexes)
         {
-            if (ReadAborted(baseOffset) is { } entries) aborted.AddRange(entries);
+            // After an interrupted compaction, two files can have the same entry.
+            if (ReadBlocks(baseOffset) is { } blocks)
+                _blocks = _blocks.AddRange([.. blocks.Where(block => block.Last.LastOffset > LastStoredAbort)]);
             else upTo = Math.Min(upTo, ReportDamage(baseOffset, AbortedIndex.Suffix));
         }
         foreach (var offset in _snapshots.Reverse().Where(offset => offset >= firstOffset && offset <= upTo).ToArray())
         {
-            // After an interrupted compaction, two files can have the same entry.
-            var below = aborted.Where(one => one.LastOffset < offset).Distinct().OrderBy(one => one.LastOffset);
             if (ProducerSnapshot.Parse(Read(offset, ProducerSnapshot.Suffix)) is { } snapshot)
-                return (LogProducers.Of(snapshot, offset, below), offset);
+                return (LogProducers.Of(snapshot, offset, CutBlocksAt(offset)), offset);
             ReportDamage(offset, ProducerSnapshot.Suffix);
             DeleteSnapshots(other => other == offset);
         }
+        _blocks = [];
         return (new(), firstOffset);
     }
 
-    public void WriteSnapshot(long offset, LogProducers state)
+    public void WriteSnapshot(long offset, byte[] snapshot)
     {
         WriteAborted();
         FlushAborted();
         using var file = Open(offset, ProducerSnapshot.Suffix);
-        var bytes = ProducerSnapshot.Format([.. state.Snapshot()]);
-        file.Write(0, bytes);
-        if (!_snapshots.Add(offset)) file.SetLength(bytes.Length);
+        file.Write(0, snapshot);
+        if (!_snapshots.Add(offset)) file.SetLength(snapshot.Length);
     }
 
     /// <summary>Deletes snapshots for good, so that no crash brings back one that describes other records.</summary>
@@ -107,23 +114,31 @@ internal sealed class ProducerFiles
     }
 
     /// <summary>Gives each segment the index that it should have, and only then deletes the others.</summary>
-    public void StoreAborted(IReadOnlyList<Segment> segments, TransactionIndex transactions)
+    /// <param name="segments">The log's segments.</param>
+    /// <param name="abortedIn">Is called for each segment in order. Its result may read the present indexes, so none
+    /// is replaced before all new ones are written.</param>
+    public void StoreAborted(IReadOnlyList<Segment> segments, Func<Segment, IEnumerable<AbortedTransaction>> abortedIn)
     {
         _unwritten.Clear();
-        var needless = new SortedSet<long>(_indexes);
-        foreach (var segment in transactions.Aborted.IsEmpty ? [] : segments)
+        var (needless, blocks) = (new SortedSet<long>(_indexes), new List<AbortedBlock>());
+        var needed = new List<(Segment Segment, uint Checksum, bool IsStored)>();
+        foreach (var segment in segments)
         {
-            var first = transactions.CountAbortedBelow(segment.BaseOffset);
-            var count = transactions.CountAbortedBelow(segment.NextOffset) - first;
-            if (count == 0) continue;
-            var bytes = AbortedIndex.Format([.. Enumerable.Range(first, count).Select(at => transactions.Aborted[at])]);
-            var isStored = needless.Remove(segment.BaseOffset)
-                && Read(segment.BaseOffset, AbortedIndex.Suffix).AsSpan().SequenceEqual(bytes);
-            if (!isStored) Replace(segment.BaseOffset, bytes);
+            var (chunks, before) = (abortedIn(segment).Chunk(AbortedBlock.MaxCount), blocks.Count);
+            var (checksum, isStored) = Compare(segment.BaseOffset, chunks, blocks);
+            if (blocks.Count == before) continue;
+            if (!isStored) WriteTemporary(segment.BaseOffset, chunks);
+            needed.Add((segment, checksum, isStored));
+            needless.Remove(segment.BaseOffset);
+        }
+        foreach (var (segment, checksum, isStored) in needed)
+        {
+            if (!isStored) InstallTemporary(segment.BaseOffset);
             // A killed process may have left the end of the last index in the page cache.
             else if (!_snapshots.Contains(segment.NextOffset)) _unflushed.Add(segment.BaseOffset);
-            StoreChecksum(segment.BaseOffset, Crc32C.Of(bytes));
+            StoreChecksum(segment.BaseOffset, checksum);
         }
+        _blocks = [.. blocks];
         // Otherwise the next roll would flush an older segment's index, on the event loop.
         if (_unflushed.Any(baseOffset => baseOffset != segments[^1].BaseOffset)) FlushAborted();
         DeleteAborted(needless.Contains);
@@ -140,6 +155,7 @@ internal sealed class ProducerFiles
             Delete(baseOffset, AbortedIndex.Suffix);
             _checksums.Remove(baseOffset);
         }
+        _blocks = _blocks.RemoveAll(block => which(block.Segment));
         _unflushed.RemoveWhere(which);
         _indexes.RemoveWhere(which);
         _disk.FlushFolder(_folder);
@@ -147,16 +163,55 @@ internal sealed class ProducerFiles
 
     /// <summary>Returns null if the index is damaged. One of Kafka or an older release has no checksum yet.</summary>
     [Rule("LOG-READ-6")]
-    private AbortedTransaction[]? ReadAborted(long baseOffset)
+    private List<AbortedBlock>? ReadBlocks(long baseOffset)
     {
-        var bytes = Read(baseOffset, AbortedIndex.Suffix);
         _checksums.Remove(baseOffset);
+        using var file = Open(baseOffset, AbortedIndex.Suffix);
+        var (blocks, checksum, length) = (new List<AbortedBlock>(), 0u, file.Length);
+        var buffer = new byte[Math.Min(length, AbortedBlock.MaxCount * AbortedIndex.EntryBytes)];
+        for (long at = 0; at < length; at += buffer.Length)
+        {
+            var bytes = buffer.AsSpan(0, file.Read(at, buffer));
+            var from = blocks is [.., var last] ? last.Last.LastOffset + 1 : baseOffset;
+            if (AbortedIndex.Parse(bytes, from) is not [_, ..] entries) return null;
+            blocks.Add(AbortedBlock.Of(baseOffset, at, entries, bytes));
+            checksum = Crc32C.Of(checksum, bytes);
+        }
         if (BinaryPrimitives.TryReadUInt32BigEndian(Read(baseOffset, AbortedIndex.ChecksumSuffix), out var stored))
         {
-            if (stored != Crc32C.Of(bytes)) return null;
+            if (stored != checksum) return null;
             _checksums[baseOffset] = stored;
         }
-        return AbortedIndex.Parse(bytes, baseOffset);
+        return blocks;
+    }
+
+    /// <summary>Forgets the blocks that reach up to an offset. Returns the latest entries below it, which include
+    /// those of such a block.</summary>
+    private List<AbortedTransaction> CutBlocksAt(long offset)
+    {
+        var all = new AbortedList(_disk, _folder, _blocks, TransactionIndex.Empty);
+        _blocks = [.. _blocks.TakeWhile(block => block.Last.LastOffset < offset)];
+        var first = _blocks.Count;
+        for (var count = 0; first > 0 && count < LogProducers.AbortsKept;) count += _blocks[--first].Count;
+        return [.. all.MarkedIn(first == 0 ? 0 : _blocks[first].FirstMarker, offset)];
+    }
+
+    /// <summary>Adds the blocks of an index with these entries to a list. Returns its checksum, and whether the
+    /// segment has exactly that index.</summary>
+    private (uint Checksum, bool IsStored) Compare(long baseOffset, IEnumerable<AbortedTransaction[]> chunks,
+        List<AbortedBlock> blocks)
+    {
+        using var file = _indexes.Contains(baseOffset) ? Open(baseOffset, AbortedIndex.Suffix) : null;
+        var (checksum, length, isStored) = (0u, 0L, file is not null);
+        foreach (var entries in chunks)
+        {
+            var bytes = AbortedIndex.Format(entries);
+            var stored = new byte[bytes.Length];
+            isStored = isStored && file!.Read(length, stored) == bytes.Length && stored.AsSpan().SequenceEqual(bytes);
+            blocks.Add(AbortedBlock.Of(baseOffset, length, entries, bytes));
+            (checksum, length) = (Crc32C.Of(checksum, bytes), length + bytes.Length);
+        }
+        return (checksum, isStored && file!.Length == length);
     }
 
     /// <summary>Needs no flush, because an outdated checksum only makes a start read the log.</summary>
@@ -174,7 +229,11 @@ internal sealed class ProducerFiles
         if (_unwritten is []) return;
         using var file = Open(_unwrittenIn, AbortedIndex.Suffix);
         var entries = AbortedIndex.Format(_unwritten);
-        file.Write(file.Length, entries);
+        var block = AbortedBlock.Of(_unwrittenIn, file.Length, _unwritten, entries);
+        file.Write(block.Position, entries);
+        _blocks = _blocks is [.., var last] && last.Join(block, entries) is { } joined
+            ? _blocks.SetItem(_blocks.Count - 1, joined)
+            : _blocks.Add(block);
         _unwritten.Clear();
         StoreChecksum(_unwrittenIn, Crc32C.Of(_checksums.GetValueOrDefault(_unwrittenIn), entries));
         _indexes.Add(_unwrittenIn);
@@ -192,14 +251,20 @@ internal sealed class ProducerFiles
         _unflushed.Clear();
     }
 
-    private void Replace(long baseOffset, byte[] index)
+    private void WriteTemporary(long baseOffset, IEnumerable<AbortedTransaction[]> chunks)
     {
-        const string Temporary = AbortedIndex.Suffix + LogCompaction.Suffix;
-        using (var file = Open(baseOffset, Temporary))
+        using var file = Open(baseOffset, Temporary);
+        long length = 0;
+        foreach (var bytes in chunks.Select(AbortedIndex.Format))
         {
-            file.Write(0, index);
-            file.Flush();
+            file.Write(length, bytes);
+            length += bytes.Length;
         }
+        file.Flush();
+    }
+
+    private void InstallTemporary(long baseOffset)
+    {
         _disk.Rename(PathOf(baseOffset, Temporary), PathOf(baseOffset, AbortedIndex.Suffix));
         _disk.FlushFolder(_folder);
         _indexes.Add(baseOffset);

@@ -14,6 +14,8 @@ public class TransactionLogTests : LogOnDisk
     private static readonly LogSettings Tiny =
         new() { SegmentBytes = 400, IndexIntervalBytes = 100, Compacts = true, Compaction = new(0, 0, 100) };
 
+    private static readonly LogSettings Roomy = Tiny with { SegmentBytes = 100_000 };
+
     private static readonly Replica Rules = new(new(1), 1000);
 
     internal static byte[] Records(long producer, int sequence, string key, short epoch = 0, bool inTransaction = true)
@@ -40,7 +42,8 @@ public class TransactionLogTests : LogOnDisk
     {
         if (cleanly) log.Seal();
         log.Dispose();
-        return PartitionLog.Open(Disk, Clock, log.Folder, Tiny, cleanly, 0, 0, Logged, false, null, highWatermark);
+        var settings = log.Settings == Roomy ? Roomy : Tiny;
+        return PartitionLog.Open(Disk, Clock, log.Folder, settings, cleanly, 0, 0, Logged, false, null, highWatermark);
     }
 
     private static async Task Compact(PartitionLog log, long nowMs)
@@ -51,11 +54,20 @@ public class TransactionLogTests : LogOnDisk
         if (log.BeginCompaction(upTo, nowMs, Rules) is { } compaction) log.Replace((await compaction)!, nowMs);
     }
 
+    private static AbortedTransaction[] AbortedIn(PartitionLog log, long from, long upTo) =>
+        [.. log.Aborted.Covering(from, upTo).AbortedIn(from, upTo)];
+
+    /// <summary>Appends transactions of one record each. Every tenth commits.</summary>
+    private static void AppendMostlyAborted(PartitionLog log, int count)
+    {
+        for (var n = 0; n < count; n++) Append(log, Records(7, n, $"k{n}"), Marker(7, commits: n % 10 == 0));
+    }
+
     /// <summary>Reads as a read_committed consumer does, and returns each record as <c>key@offset</c>.</summary>
     private static List<string> ReadCommitted(PartitionLog log)
     {
         var upTo = Math.Min(log.EndOffset, log.Transactions.FirstUnstable(log.EndOffset));
-        var announced = new Queue<AbortedTransaction>(log.Transactions.AbortedIn(0, upTo).OrderBy(a => a.FirstOffset));
+        var announced = new Queue<AbortedTransaction>(AbortedIn(log, 0, upTo).OrderBy(a => a.FirstOffset));
         var (dropped, found) = (new HashSet<long>(), new List<string>());
         for (var rest = ReadAll(log, 0, upTo).AsSpan(); !rest.IsEmpty; rest = rest[new RecordBatch(rest).Size..])
         {
@@ -114,6 +126,90 @@ public class TransactionLogTests : LogOnDisk
 
         var index = File.ReadAllBytes(FullPath(Segment.PathOf("t-0", 3, AbortedIndex.Suffix)));
         Assert.Equal(4, Assert.Single(AbortedIndex.Parse(index, 3) ?? []).LastOffset);
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-3")]
+    public void Older_aborted_transactions_leave_the_memory_and_are_read_from_the_txnindex()
+    {
+        var log = Open(Roomy);
+        Append(log, Records(8, 0, "long"));
+        AppendMostlyAborted(log, 1700);
+        Append(log, Marker(8, commits: false));
+        AppendMostlyAborted(log, 1700);
+        Check();
+        log = Reopen(log, cleanly: false);
+        Check();
+        log = Reopen(log, cleanly: true, highWatermark: 4000);
+        Check();
+        log = Reopen(Spoil(log, 1), cleanly: true);
+        Check();
+        Assert.Empty(log.Transactions.Ended);
+        log.TruncateTo(3500);
+        Check();
+        AppendMostlyAborted(log, 1000);
+        Check();
+        log.Dispose();
+
+        void Check()
+        {
+            Assert.InRange(log.Transactions.Aborted.Count, 1, 2 * LogProducers.AbortsKept);
+            var replayed = TransactionIndex.Of(log.IdempotentBatches());
+            Assert.Equal(replayed.Aborted, log.Aborted.MarkedIn(0, log.EndOffset));
+            for (long from = 0; from < log.EndOffset; from += 37)
+                Assert.Equal(replayed.AbortedIn(from, from + 50).ToArray(), AbortedIn(log, from, from + 50));
+        }
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-3"), Trait("Rule", "LOG-TXN-2")]
+    public async Task Compaction_removes_aborted_transactions_that_only_the_txnindex_has()
+    {
+        var log = Open(Roomy);
+        AppendMostlyAborted(log, 3000);
+        var committed = Enumerable.Range(0, 300).Select(n => $"k{10 * n}@{20 * n}").ToList();
+        for (var nowMs = 0; nowMs < 600; nowMs += 200)
+        {
+            for (var full = log.SegmentCount; log.SegmentCount == full;)
+                Append(log, LogCompactionTests.Keyed(0, default, ("filler", new('x', 30_000))));
+            await Compact(log, nowMs);
+            Assert.Equal(committed, ReadCommitted(log));
+            log = Reopen(log, cleanly: false);
+            Assert.Equal(committed, ReadCommitted(log));
+        }
+        // The last batches of the producer and of each segment stay, with their markers.
+        Assert.InRange(log.Aborted.MarkedIn(0, log.EndOffset).Count(), 1, 20);
+        log.Dispose();
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-3")]
+    public void A_start_reads_an_entry_once_that_an_interrupted_compaction_has_left_in_two_txnindex_files()
+    {
+        var log = Open(Roomy);
+        AppendMostlyAborted(log, 3000);
+        var aborted = AbortedIn(log, 0, log.EndOffset);
+        var files = Directory.GetFiles(FullPath("t-0"), "*.txnindex").Order().ToList();
+        File.AppendAllBytes(files[0], File.ReadAllBytes(files[1]));
+        File.Delete(Path.ChangeExtension(files[0], AbortedIndex.ChecksumSuffix));
+
+        using var again = Reopen(log, cleanly: true);
+
+        Assert.Equal(aborted, AbortedIn(again, 0, again.EndOffset));
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-3"), Trait("Rule", "LOG-READ-6")]
+    public void A_txnindex_that_changes_under_an_open_log_fails_the_read_and_a_start_mends_it()
+    {
+        var log = Open(Roomy);
+        AppendMostlyAborted(log, 3000);
+        var aborted = AbortedIn(log, 0, 10);
+        var path = FullPath(Segment.PathOf("t-0", 0, AbortedIndex.Suffix));
+        var bytes = File.ReadAllBytes(path);
+        bytes[9]++;     // another producer
+        File.WriteAllBytes(path, bytes);
+
+        Assert.Throws<CorruptFileException>(() => AbortedIn(log, 0, 10));
+
+        using var again = Reopen(log, cleanly: false);
+        Assert.Equal(aborted, AbortedIn(again, 0, 10));
     }
 
     [Fact, Trait("Rule", "LIMIT-LOOP-2")]
