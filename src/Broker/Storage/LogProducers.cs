@@ -7,14 +7,18 @@ namespace Reference.Broker.Storage;
 /// <summary>What the batches of one log say about producers and transactions. Leaders and followers keep it up to date,
 /// so a new leader needn't read its log.</summary>
 /// <remarks>A batch outside a transaction only goes into a small buffer, without any allocation. That loses nothing,
-/// because <see cref="Producers"/> keeps no more batches than the buffer does.</remarks>
+/// because <see cref="Producers"/> keeps no more batches than the buffer does. Only recent producers have one,
+/// since it is larger than their state.</remarks>
 internal sealed class LogProducers
 {
     /// <summary>So many of the latest aborted transactions stay in memory, for the consumers at the log's end.
     /// </summary>
     public const int AbortsKept = 250;
 
+    private const int MaxBuffers = 1000;
+
     private readonly Dictionary<long, Recent> _recent = [];
+    private readonly Dictionary<long, long> _timestampsMs = [];     // those in _recent are newer
     private Producers _known = Producers.None;
 
     /// <summary>Lacks the older aborted transactions, which <see cref="AbortedList"/> adds.</summary>
@@ -23,40 +27,42 @@ internal sealed class LogProducers
     /// <summary>No batch after this offset has a producer id.</summary>
     public long LastOffset { get; private set; } = -1;
 
-    public bool IsEmpty => _recent.Count == 0;
+    public bool IsEmpty => _recent.Count + _timestampsMs.Count == 0;
 
     public Producers Known
     {
         get
         {
-            foreach (var recent in _recent.Values) Empty(recent);
+            DropBuffers();
             return _known;
         }
         set
         {
+            DropBuffers();
             _known = value;
-            foreach (var id in _recent.Keys) if (!value.States.ContainsKey(id)) _recent.Remove(id);
+            foreach (var id in _timestampsMs.Keys) if (!value.States.ContainsKey(id)) _timestampsMs.Remove(id);
         }
     }
 
     /// <summary>Restores the state of a log that ended at <paramref name="offset"/>.</summary>
-    public static LogProducers Of(IReadOnlyList<SnapshotEntry> snapshot, long offset,
+    public static LogProducers Of(IEnumerable<SnapshotEntry> snapshot, long offset,
         IEnumerable<AbortedTransaction> aborted)
     {
         var restored = new LogProducers { LastOffset = offset - 1 };
         var states = Producers.None.States.ToBuilder();
-        foreach (var entries in snapshot.GroupBy(entry => entry.ProducerId))
+        foreach (var entry in snapshot)
         {
-            var last = entries.Last();
-            var batches = entries.Select(entry => entry.Batch).OfType<ProducerBatch>();
-            states[entries.Key] = new(last.Epoch, [.. batches.TakeLast(ProducerState.BatchesKept)])
+            var batches = states.GetValueOrDefault(entry.ProducerId)?.Batches ?? [];
+            if (entry.Batch is { } batch)
+                batches = (batches.Length == ProducerState.BatchesKept ? batches[1..] : batches).Add(batch);
+            states[entry.ProducerId] = new(entry.Epoch, batches)
             {
-                TransactionStart = last.TransactionStart,
-                CoordinatorEpoch = last.CoordinatorEpoch,
+                TransactionStart = entry.TransactionStart,
+                CoordinatorEpoch = entry.CoordinatorEpoch,
                 // The file lacks the marker's offset, of which only the age matters.
-                MarkerOffset = last.CoordinatorEpoch < 0 ? -1 : last.Batch?.LastOffset ?? offset - 1,
+                MarkerOffset = entry.CoordinatorEpoch < 0 ? -1 : entry.Batch?.LastOffset ?? offset - 1,
             };
-            restored._recent[entries.Key] = new() { TimestampMs = last.TimestampMs };
+            restored._timestampsMs[entry.ProducerId] = entry.TimestampMs;
         }
         var open = from one in states
                    where one.Value.IsInTransaction
@@ -67,11 +73,13 @@ internal sealed class LogProducers
     }
 
     /// <summary>Returns the timestamp of a known producer's last batch or marker.</summary>
-    public long TimestampOf(long producerId) => _recent[producerId].TimestampMs;
+    public long TimestampOf(long producerId) =>
+        _recent.TryGetValue(producerId, out var recent) ? recent.TimestampMs : _timestampsMs[producerId];
 
     /// <summary>Takes the log's next batch that has a producer id.</summary>
     public void Add(ProducerBatch batch, long timestampMs)
     {
+        if (_recent.Count > MaxBuffers) DropBuffers();
         var recent = CollectionsMarshal.GetValueRefOrAddDefault(_recent, batch.ProducerId, out _) ??= new();
         (recent.TimestampMs, LastOffset) = (timestampMs, batch.LastOffset);
         if (batch.Kind == BatchKind.Idempotent)
@@ -96,6 +104,19 @@ internal sealed class LogProducers
 
     public IEnumerable<SnapshotEntry> Snapshot() =>
         Known.States.SelectMany(one => SnapshotEntry.Of(one.Key, one.Value, TimestampOf(one.Key)));
+
+    public byte[] FormatSnapshot() =>
+        ProducerSnapshot.Format(Snapshot(), Known.States.Values.Sum(state => Math.Max(1, state.Batches.Length)));
+
+    private void DropBuffers()
+    {
+        foreach (var (id, recent) in _recent)
+        {
+            Empty(recent);
+            _timestampsMs[id] = recent.TimestampMs;
+        }
+        _recent.Clear();
+    }
 
     private void Empty(Recent recent)
     {

@@ -84,7 +84,7 @@ public sealed partial class PartitionLog
         _producerFiles.StoreAborted(_segments, segment =>
         {
             if (segment == Active && segment.BaseOffset > from && !_producerFiles.HasSnapshot(segment.BaseOffset))
-                snapshot = ProducerSnapshot.Format([.. Producers.Snapshot()]);
+                snapshot = Producers.FormatSnapshot();
             Producers.ForgetAborts(segment.BaseOffset);
             if (segment.NextOffset > from) ReadProducers(segment, from);
             return Aborted.MarkedIn(segment.BaseOffset, segment.NextOffset);
@@ -117,7 +117,7 @@ public sealed partial class PartitionLog
     private void SnapshotProducers(long offset)
     {
         if (offset == 0) return;
-        _producerFiles.WriteSnapshot(offset, ProducerSnapshot.Format([.. Producers.Snapshot()]));
+        _producerFiles.WriteSnapshot(offset, Producers.FormatSnapshot());
         var needed = _segments.Select(segment => segment.BaseOffset).Append(offset).ToHashSet();
         _producerFiles.DropSnapshots(other => !needed.Contains(other));
     }

@@ -37,26 +37,25 @@ internal static class ProducerSnapshot
     private const short Version = 1;
     private const int CrcAt = 2, CountAt = 6, HeaderBytes = 10, EntryBytes = 46;
 
-    public static byte[] Format(IReadOnlyList<SnapshotEntry> entries)
+    public static byte[] Format(IEnumerable<SnapshotEntry> entries, int count)
     {
-        var bytes = new byte[HeaderBytes + entries.Count * EntryBytes];
+        var bytes = new byte[HeaderBytes + count * EntryBytes];
         BinaryPrimitives.WriteInt16BigEndian(bytes, Version);
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(CountAt), entries.Count);
-        for (var at = 0; at < entries.Count; at++) Write(bytes.AsSpan(HeaderBytes + at * EntryBytes), entries[at]);
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(CountAt), count);
+        foreach (var (at, entry) in entries.Index()) Write(bytes.AsSpan(HeaderBytes + at * EntryBytes), entry);
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(CrcAt), Crc32C.Of(bytes.AsSpan(CountAt)));
         return bytes;
     }
 
     /// <summary>Returns null if the bytes are damaged or of another version.</summary>
-    public static SnapshotEntry[]? Parse(ReadOnlySpan<byte> bytes)
+    public static IEnumerable<SnapshotEntry>? Parse(byte[] file)
     {
+        ReadOnlySpan<byte> bytes = file;
         if (bytes.Length < HeaderBytes || BinaryPrimitives.ReadInt16BigEndian(bytes) != Version) return null;
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes[CrcAt..]) != Crc32C.Of(bytes[CountAt..])) return null;
         var count = BinaryPrimitives.ReadInt32BigEndian(bytes[CountAt..]);
         if ((long)count * EntryBytes != bytes.Length - HeaderBytes) return null;
-        var entries = new SnapshotEntry[count];
-        for (var at = 0; at < count; at++) entries[at] = Read(bytes[(HeaderBytes + at * EntryBytes)..]);
-        return entries;
+        return Enumerable.Range(0, count).Select(at => Read(file.AsSpan(HeaderBytes + at * EntryBytes)));
     }
 
     private static void Write(Span<byte> to, SnapshotEntry entry)

@@ -48,7 +48,7 @@ public sealed class DamageOrNot : LogOnDisk
     {
         Store(0, 0, 0, 0);
         string[] snapshots = [.. Enumerable.Range(1, 3).Select(offset => FullPath($"t-0/{offset:D20}.snapshot"))];
-        foreach (var path in snapshots) File.WriteAllBytes(path, ProducerSnapshot.Format([]));
+        foreach (var path in snapshots) File.WriteAllBytes(path, ProducerSnapshot.Format([], 0));
 
         using var log = Open();
 

@@ -212,6 +212,22 @@ public class TransactionLogTests : LogOnDisk
         Assert.Equal(aborted, AbortedIn(again, 0, 10));
     }
 
+    [Fact, Trait("Rule", "LOG-TXN-1")]
+    public void A_snapshot_of_many_producers_is_restored_with_less_than_600_bytes_for_each()
+    {
+        const int Count = 20_000;
+        var producers = new LogProducers();
+        for (var n = 0; n < Count; n++) producers.Add(new(n, 0, 0, 1, n), timestampMs: n);
+        var snapshot = producers.Snapshot().ToList();
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var restored = LogProducers.Of(snapshot, Count, []);
+
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Count, 0, 600);
+        Assert.Equal(snapshot, restored.Snapshot());
+        Assert.Equal(Enumerable.Range(0, Count), snapshot.Select(entry => (int)entry.TimestampMs));
+    }
+
     [Fact, Trait("Rule", "LIMIT-LOOP-2")]
     public void A_roll_on_the_event_loop_flushes_no_index_of_an_older_segment()
     {
