@@ -1,4 +1,5 @@
 using Reference.Broker.Settings;
+using Reference.Broker.Storage;
 using Reference.Replication.Transactions;
 using Reference.Wire.Messages;
 using Reference.Wire.Offsets;
@@ -26,6 +27,24 @@ public sealed class TransactionRequests : TransactionalBroker
         Assert.Equal((2, 0), await ReadCommitted());
         Assert.Equal(None, await End(producer, commit: true));
         Assert.Equal(InvalidTxnState, await End(producer, commit: false));
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-3")]
+    public async Task Fetch_lists_the_aborted_transactions_that_have_left_the_memory()
+    {
+        const int Aborts = 2 * LogProducers.AbortsKept + 10;
+        await Begin();
+        var producer = await Init();
+        for (var n = 0; n < Aborts; n++)
+        {
+            await Until(async () => await Add(producer, Topic) is [None]);
+            Assert.Equal((None, None), (await Write(producer, n), await End(producer, commit: false)));
+        }
+        await UntilState("CompleteAbort");
+
+        Assert.Equal((2 * Aborts, Aborts), await ReadCommitted());
+        await Restart();
+        Assert.Equal((2 * Aborts, Aborts), await ReadCommitted());
     }
 
     [Fact, Trait("Rule", "TXN-INIT-1"), Trait("Rule", "TXN-INIT-2")]
