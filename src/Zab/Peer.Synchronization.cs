@@ -95,7 +95,8 @@ public partial class Peer
     {
         if (!AwaitsHistory(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
         if (m.To < s.Delivered) return Leave(s, LeaderLacksDelivered);
-        if (!s.Durable.History.Contains(m.To)) return Leave(s, "the follower lacks the zxid that TRUNC names");
+        if (!s.Durable.History.Contains(m.To))
+            return Leave(s, "the follower can't remove what TRUNC asks it to remove");
         return TruncateTo(s, m.To).Then(StartReceiving);
     }
 

@@ -215,7 +215,7 @@ internal sealed class ClusterRun
         if (Plan is { Mix.EndsInOverload: true, DiskSlownessMs: 0 })
             await new Overload(this, _access, _reached).RunAsync();
         await new LeakCheck(this, _access).RunAsync(healedUs);
-        if (Plan.Disasters is [_, ..] disasters) await new Drills.RecoveryDrill(this, _access).RunAsync(disasters);
+        if (Plan.Disasters is [_, ..] disasters) await new RecoveryDrill(this, _access).RunAsync(disasters);
     }
 
     /// <param name="user">The login at the controllers' port, if the run has one.</param>

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Reference.Deterministic.Drills;
 
 namespace Reference.Deterministic.Runs;
 

@@ -115,7 +115,7 @@ internal sealed class LogProperties(StorageRun run, LogModel model, PartitionLog
         if (stable < highWatermark && !model.Batches.Exists(batch =>
             batch.BaseOffset <= stable && model.IsUndecided(batch, highWatermark)))
             Fail("STORE-TXN", "only an undecided transaction holds consumers back", $"they stop at {stable}");
-        var aborted = log.Transactions.AbortedIn(model.Start, stable).ToList();
+        var aborted = log.Aborted.Covering(model.Start, stable).AbortedIn(model.Start, stable).ToList();
         HashSet<long> dropping = [];
         foreach (var batch in _read.TakeWhile(batch => batch.NextOffset <= stable))
         {

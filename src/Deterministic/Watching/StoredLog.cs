@@ -73,6 +73,7 @@ internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
     private IEnumerable<string[]> LinesOf(IEnumerable<string> paths, string name) =>
         from path in paths
         where path.EndsWith(name, StringComparison.Ordinal)
-        from line in Encoding.UTF8.GetString(disk.BytesOf(path)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
+        let text = Encoding.UTF8.GetString(disk.BytesOf(path))
+        from line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
         select line.Split(' ');
 }

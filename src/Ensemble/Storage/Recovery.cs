@@ -45,7 +45,7 @@ public static class Recovery
         {
             return Read(disk, log, isObserver, hasPeers);
         }
-        catch (MissingDataException e) when (e.IsLogShort && IsRestored(disk))
+        catch (MissingDataException e) when (e.LacksOnlyLogEnd && IsRestored(disk))
         {
             log.LogWarning("{Folder} was copied while its server ran: {What}. This server goes on with the log that it "
                 + "has", disk.Root, e.Message);
@@ -183,7 +183,9 @@ public static class Recovery
                 throw new MissingDataException($"the log was synced up to byte {synced.Offset} of file number "
                     + $"{synced.Sequence}, but ends at byte {end} of file number {content.Sequence}, {name}")
                 {
-                    IsLogShort = true,
+                    // A snapshot that the log doesn't account for may have replaced its last records.
+                    LacksOnlyLogEnd = baseZxid < content.First || records.Any(one =>
+                        one.Record.Kind == LogRecordKind.InstallSnapshot && one.Record.Zxid == baseZxid),
                 };
             if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "

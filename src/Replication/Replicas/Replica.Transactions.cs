@@ -50,7 +50,7 @@ public partial class Replica
     /// waits for it, but a restored coordinator may have given its producer epoch to another.</summary>
     [Rule("REPL-TXN-9")]
     private static bool MayBeFromBeforeRestore(Leadership lead, ProducerState state, ProducerBatch batch) =>
-        batch.BaseOffset < lead.EpochStart && batch.BaseOffset < state.MarkerOffset;
+        batch.BaseOffset < lead.EpochStart && (!state.IsInTransaction || batch.BaseOffset < state.TransactionStart);
 
     /// <summary>Returns whether the coordinator must confirm that this partition belongs to the batch's transaction.
     /// That is so unless a transaction of the same producer epoch is open here.</summary>

@@ -136,7 +136,7 @@ internal sealed partial class OneReplicaWorld
         var isQueued = batch is { Kind: BatchKind.Transactional } b && HeldWith(b.ProducerId, b.Epoch).Any();
         var original = batch is { IsMarker: false } && !request.IsInternal && !isQueued
             ? log.OffsetOfOriginal(batch.Value) : null;
-        if (batch?.Kind == BatchKind.Transactional && original < Math.Min(_endAtElection, log.LastMarker))
+        if (batch?.Kind == BatchKind.Transactional && original < Math.Min(_endAtElection, log.SettledBelow))
         {
             CheckRefusal(request, effects, [.. FaultsOf(request, true), (ReplicaError.OutOfOrderSequence, true)]);
             return true;

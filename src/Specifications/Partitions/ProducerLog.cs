@@ -16,7 +16,9 @@ internal sealed class ProducerLog(List<ProducerBatch> batches)
 
     public int CoordinatorEpoch => batches.FindLast(batch => batch.IsMarker).CoordinatorEpoch;
 
-    public long LastMarker => batches.FindLast(batch => batch.IsMarker).BaseOffset;
+    /// <summary>All batches below this offset are outside the open transaction.</summary>
+    public long SettledBelow => batches.Skip(batches.FindLastIndex(batch => batch.IsMarker) + 1)
+        .Where(batch => batch.Kind == BatchKind.Transactional).Min(batch => (long?)batch.BaseOffset) ?? long.MaxValue;
 
     public int NextSequence => Latest(1) is [var last] ? (int)(((long)last.FirstSequence + last.Records) % (1L << 31))
         : 0;

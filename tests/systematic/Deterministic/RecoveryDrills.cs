@@ -1,4 +1,3 @@
-using Reference.Deterministic.Drills;
 using Reference.Deterministic.Runs;
 using static Reference.Systematic.Deterministic.SimulatorTests;
 using Plan = Reference.Deterministic.Runs.Plan;

@@ -81,6 +81,8 @@ public class ReplicaTransactionsTests
     {
         var inLog = Producers.None.With(Records(0, at: 3));
         if (hasEnded) inLog = inLog.With(End(commits: true, at: 4));
+        // A snapshot doesn't say where the last marker is.
+        inLog = new(inLog.States.SetItem(Producer, inLog.States[Producer] with { MarkerOffset = hasEnded ? 3 : 4 }));
 
         var step = Leader().Take(new ProducersRead(inLog, Write(1, 0)));
 

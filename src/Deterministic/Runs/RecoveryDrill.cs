@@ -1,11 +1,10 @@
 using Reference.Chaos;
 using Reference.Clients.Kafka;
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Replication.Groups;
 using Reference.Wire.Messages;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>Ends a run with disasters, from which an operator recovers as the manual says. After each, the cluster must
 /// serve, and have all acknowledged writes that the disaster itself hasn't destroyed.</summary>

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>What a <see cref="RecoveryDrill"/> does to a cluster.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Disaster>))]

@@ -1,14 +1,13 @@
 using Reference.Chaos;
 using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Replication.Groups;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 internal enum WriteKind { Record, Transaction, Commit, Znode }
 

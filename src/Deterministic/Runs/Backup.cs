@@ -1,9 +1,8 @@
 using Reference.Broker.Storage;
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Hosting;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>A copy of all servers' files, taken as the manual says: first the records, and then the metadata.</summary>
 internal sealed class Backup

@@ -1,10 +1,9 @@
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Machines;
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Hosting;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>The disasters that hit disks and clocks, and must lose nothing.</summary>
 internal sealed partial class RecoveryDrill

@@ -1,11 +1,10 @@
 using Reference.Broker.Settings;
 using Reference.Chaos;
 using Reference.Clients.Kafka;
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Watching;
-using static Reference.Deterministic.Drills.DrillClients;
+using static Reference.Deterministic.Runs.DrillClients;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>Checks that a healthy cluster has the writes of the <see cref="DrillClients"/>, and that its replicas
 /// agree.</summary>

@@ -1,9 +1,8 @@
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Watching;
 using Reference.Replication;
 using Reference.Wire.Batches;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>The records in the files of all replicas of a partition.</summary>
 internal sealed class ReplicaFiles(IEnumerable<Server> brokers, PartitionId id)

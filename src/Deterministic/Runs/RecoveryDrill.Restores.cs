@@ -1,9 +1,8 @@
 using Reference.Clients.Kafka;
-using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Replication.Groups;
 
-namespace Reference.Deterministic.Drills;
+namespace Reference.Deterministic.Runs;
 
 /// <summary>The disasters after which servers have older or fewer files than they had.</summary>
 internal sealed partial class RecoveryDrill
