@@ -85,7 +85,8 @@ public partial class Peer
             : Leave(s, "DIFF doesn't begin at the end of the follower's history");
     }
 
-    /// <summary>Only a restore from a backup can make a leader forget what was committed.</summary>
+    /// <summary>Only a restore from a backup makes a leader forget what was committed. The host exits for this reason.
+    /// </summary>
     internal const string LeaderLacksDelivered = "the leader lacks transactions that this server has applied";
 
     /// <summary>A follower removes the transactions that its leader doesn't have. If the follower has already applied

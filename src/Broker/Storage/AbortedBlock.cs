@@ -36,7 +36,9 @@ internal sealed record AbortedBlock(
     {
         var path = Storage.Segment.PathOf(folder, Segment, AbortedIndex.Suffix);
         var bytes = new byte[Count * AbortedIndex.EntryBytes];
-        using (var file = disk.Open(path, create: false)) file.Read(Position, bytes);
+        // If the segment is gone too, retention has deleted both, and callers expect the error for a missing file.
+        if (disk.Exists(path) || !disk.Exists(Storage.Segment.PathOf(folder, Segment, Storage.Segment.LogSuffix)))
+            using (var file = disk.Open(path, create: false)) file.Read(Position, bytes);
         return (Crc32C.Of(bytes) == Checksum ? AbortedIndex.Parse(bytes, Segment) : null)
             ?? throw new CorruptFileException(Path.Combine(disk.Root, path), Position,
                 "its entries have changed while the broker was running", "The next start rebuilds it from the log");

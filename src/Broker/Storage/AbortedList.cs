@@ -7,9 +7,9 @@ namespace Reference.Broker.Storage;
 /// from the <c>.txnindex</c> files.</summary>
 /// <param name="disk">The disk that contains the log.</param>
 /// <param name="folder">The folder of the log.</param>
-/// <param name="blocks">What the files have, by last marker. After an interrupted compaction, blocks can overlap.
-/// </param>
-/// <param name="latest">Has every aborted transaction from its first one on.</param>
+/// <param name="blocks">The blocks of the files, sorted by their last marker's offset. After an interrupted compaction,
+/// they can overlap.</param>
+/// <param name="latest">The newest aborted transactions, without gaps.</param>
 [Rule("LOG-TXN-3")]
 internal readonly struct AbortedList(
     IDisk disk, string folder, ImmutableList<AbortedBlock> blocks, TransactionIndex latest)
@@ -33,7 +33,7 @@ internal readonly struct AbortedList(
     }
 
     /// <summary>Returns the transactions whose markers are in a range, in their order.</summary>
-    public IEnumerable<AbortedTransaction> MarkedIn(long from, long upTo)
+    public IEnumerable<AbortedTransaction> EndedIn(long from, long upTo)
     {
         foreach (var one in Read(BlocksFrom(from).TakeWhile(block => block.FirstMarker < upTo), from))
             if (one.LastOffset < upTo) yield return one;

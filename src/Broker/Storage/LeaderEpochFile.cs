@@ -74,7 +74,7 @@ public sealed class LeaderEpochFile
     /// <param name="inLog">Each epoch of the log's batches, with the first offset that it still has.</param>
     /// <param name="endOffset">The end of the log.</param>
     [Rule("LOG-DIR-9")]
-    internal void Follow(List<(int Epoch, long StartOffset)> inLog, long endOffset)
+    internal void AlignWithLog(List<(int Epoch, long StartOffset)> inLog, long endOffset)
     {
         foreach (var (epoch, offset) in inLog)
             if (LastBefore(offset + 1) != epoch) Hold(epoch, offset);

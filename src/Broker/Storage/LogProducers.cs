@@ -7,18 +7,19 @@ namespace Reference.Broker.Storage;
 /// <summary>What the batches of one log say about producers and transactions. Leaders and followers keep it up to date,
 /// so a new leader needn't read its log.</summary>
 /// <remarks>A batch outside a transaction only goes into a small buffer, without any allocation. That loses nothing,
-/// because <see cref="Producers"/> keeps no more batches than the buffer does. Only recent producers have one,
-/// since it is larger than their state.</remarks>
+/// because <see cref="Producers"/> keeps no more batches than the buffer does. Only recent producers have a
+/// buffer, since it is larger than their state.</remarks>
 internal sealed class LogProducers
 {
     /// <summary>So many of the latest aborted transactions stay in memory, for the consumers at the log's end.
     /// </summary>
     public const int AbortsKept = 250;
 
-    private const int MaxBuffers = 1000;
+    /// <summary>These take about 5 MB. If more producers take turns, each batch costs an allocation.</summary>
+    private const int MaxBuffers = 20_000;
 
     private readonly Dictionary<long, Recent> _recent = [];
-    private readonly Dictionary<long, long> _timestampsMs = [];     // those in _recent are newer
+    private readonly Dictionary<long, long> _timestampsMs = [];     // _recent overrides these
     private Producers _known = Producers.None;
 
     /// <summary>Lacks the older aborted transactions, which <see cref="AbortedList"/> adds.</summary>
@@ -91,8 +92,8 @@ internal sealed class LogProducers
         (_known, Transactions) = (_known.With(batch), Transactions.With(batch));
     }
 
-    /// <summary>Drops older aborted transactions whose markers are below an offset, up to which the files have them.
-    /// </summary>
+    /// <summary>Drops older aborted transactions from memory.</summary>
+    /// <param name="storedBelow">All markers below this offset are in a <c>.txnindex</c>.</param>
     [Rule("LOG-TXN-3")]
     public void ForgetAborts(long storedBelow)
     {

@@ -144,7 +144,7 @@ public sealed partial class PartitionLog
     {
         _producerFiles.DeleteSnapshots(offset => offset < result.RewrittenUpTo);
         if (result.RemovedAborts.Count == 0) return;
-        _producerFiles.StoreAborted(_segments, one => Aborted.MarkedIn(one.BaseOffset, one.NextOffset).Where(Stays));
+        _producerFiles.StoreAborted(_segments, one => Aborted.EndedIn(one.BaseOffset, one.NextOffset).Where(Stays));
         Producers.Transactions = Transactions with { Aborted = [.. Transactions.Aborted.Where(Stays)] };
 
         bool Stays(AbortedTransaction aborted) => !result.RemovedAborts.Contains(aborted.LastOffset);

@@ -35,7 +35,9 @@ public sealed partial class PartitionLog
         var lacksSegments = Math.Max(bases.Count, 1) < entry?.Segments;
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
-        var failure = lostPower ? new PowerFailure(Math.Max(recoveryPoint, entry?.Durable ?? 0), entry) : null;
+        var isRestored = lostPower && disk.Exists(RestoredFolder.Mark);
+        var failure = !lostPower ? null
+            : new PowerFailure(Math.Max(recoveryPoint, entry?.Durable ?? 0), entry) { IsRestored = isRestored };
         if (failure is not null && !lacksSegments && TornSegment.IndexIn(segments, failure) is >= 0 and var torn)
             DeleteAfter(torn, segments, disk, entry, log);
         var isGapless = entry is { IsGapless: true };
@@ -80,7 +82,7 @@ public sealed partial class PartitionLog
         // This broker stores an epoch before its first batch, so in its own log a batch that knows better is damaged.
         foreach (var (epoch, offset) in entry is null || epochs.Entries.IsEmpty ? found : [])
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Hold(epoch, offset);
-        if (found is not [] && disk.Exists(RestoredFolder.Mark)) epochs.Follow(found, opened.EndOffset);
+        if (isRestored && found is not []) epochs.AlignWithLog(found, opened.EndOffset);
         epochs.Store();
         opened.RepairFirstEpoch();
         opened.CheckLatestEpochs();

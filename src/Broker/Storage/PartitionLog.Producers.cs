@@ -69,7 +69,7 @@ public sealed partial class PartitionLog
     }
 
     private void StoreAborted(AbortedList aborted) =>
-        _producerFiles.StoreAborted(_segments, segment => aborted.MarkedIn(segment.BaseOffset, segment.NextOffset));
+        _producerFiles.StoreAborted(_segments, segment => aborted.EndedIn(segment.BaseOffset, segment.NextOffset));
 
     /// <summary>Computes the producers and transactions from a snapshot and the batches after it.</summary>
     /// <param name="upTo">The latest offset that the snapshot may have. It must not be above the high watermark,
@@ -87,7 +87,7 @@ public sealed partial class PartitionLog
                 snapshot = Producers.FormatSnapshot();
             Producers.ForgetAborts(segment.BaseOffset);
             if (segment.NextOffset > from) ReadProducers(segment, from);
-            return Aborted.MarkedIn(segment.BaseOffset, segment.NextOffset);
+            return Aborted.EndedIn(segment.BaseOffset, segment.NextOffset);
         });
         Producers.ForgetAborts(EndOffset);
         if (snapshot is not null) _producerFiles.WriteSnapshot(Active.BaseOffset, snapshot);

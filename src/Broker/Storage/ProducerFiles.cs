@@ -5,8 +5,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Storage;
 
-/// <summary>The <c>.snapshot</c> and <c>.txnindex</c> files of one log. Both only save the time of reading the log.
-/// </summary>
+/// <summary>The <c>.snapshot</c> and <c>.txnindex</c> files of one log. A start can rebuild both. Fetches and
+/// compaction read the <c>.txnindex</c>.</summary>
 /// <remarks>A snapshot vouches for the aborted transactions below its offset, so these are flushed first. The snapshot
 /// itself needn't reach the disk, because it has a checksum, and an earlier one can stand in.</remarks>
 internal sealed class ProducerFiles
@@ -193,7 +193,7 @@ internal sealed class ProducerFiles
         _blocks = [.. _blocks.TakeWhile(block => block.Last.LastOffset < offset)];
         var first = _blocks.Count;
         for (var count = 0; first > 0 && count < LogProducers.AbortsKept;) count += _blocks[--first].Count;
-        return [.. all.MarkedIn(first == 0 ? 0 : _blocks[first].FirstMarker, offset)];
+        return [.. all.EndedIn(first == 0 ? 0 : _blocks[first].FirstMarker, offset)];
     }
 
     /// <summary>Adds the blocks of an index with these entries to a list. Returns its checksum, and whether the

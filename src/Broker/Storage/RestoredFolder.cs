@@ -15,7 +15,8 @@ internal static class RestoredFolder
     /// <summary>Holds the broker epoch of the last clean shutdown.</summary>
     private const string EpochFile = ".broker-epoch";
 
-    /// <summary>Follows the mark of a clean shutdown. It needs no flush, since a start does without it.</summary>
+    /// <summary>Call this after writing the clean-shutdown file. If the epoch is lost, a restore goes unnoticed.
+    /// </summary>
     public static void NoteEpoch(IDisk disk, long epoch)
     {
         using var file = disk.Open(EpochFile, create: true);
@@ -28,7 +29,7 @@ internal static class RestoredFolder
     public static void Prepare(FolderSurvey found, long lastEpoch, ILogger log)
     {
         var disk = found.Disk;
-        // Each start writes the boot id anew, so that file is a copy only at the first.
+        // Each start rewrites the boot id, so only the first start after a restore sees a copy.
         var isRestored = disk.Exists(Mark) || (LogFolder.WasStoppedCleanly(disk)
             ? EpochOfShutdown(disk) < lastEpoch
             : disk.IsCopy(LogFolder.BootIdFile));
@@ -41,7 +42,7 @@ internal static class RestoredFolder
             disk.Delete(LogFolder.BootIdFile);
             disk.Delete(OffsetCheckpoint.RecoveryPoint);
             disk.FlushFolder("");
-            foreach (var partition in found.Partitions) KeepOnlySegments(disk, $"{partition}");
+            foreach (var partition in found.Partitions) DeleteIndexesAndMergedSegments(disk, $"{partition}");
         }
         if (disk.Exists(EpochFile)) disk.Delete(EpochFile);
     }
@@ -58,7 +59,7 @@ internal static class RestoredFolder
 
     /// <summary>Each file was copied at another moment. So the indexes are rebuilt, and a segment goes if compaction
     /// has merged it into an earlier one meanwhile.</summary>
-    private static void KeepOnlySegments(IDisk disk, string folder)
+    private static void DeleteIndexesAndMergedSegments(IDisk disk, string folder)
     {
         var (names, end) = (disk.List(folder), 0L);
         foreach (var file in names.Select(LogFiles.OfSegment))

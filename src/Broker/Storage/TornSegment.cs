@@ -5,6 +5,9 @@ namespace Reference.Broker.Storage;
 /// <param name="Entry">The log's line in the ledger, if it has one.</param>
 internal sealed record PowerFailure(long FlushedUpTo, LedgerEntry? Entry)
 {
+    /// <summary>Whether the log comes from a backup, which may lack a segment that compaction has replaced.</summary>
+    public bool IsRestored { get; init; }
+
     /// <summary>Returns whether it can have destroyed the records from an offset on.</summary>
     public bool Explains(long offset) => offset >= FlushedUpTo;
 }
@@ -23,6 +26,7 @@ internal static class TornSegment
             var (segment, next) = (segments[at], segments[at + 1].BaseOffset);
             if (next <= failure.FlushedUpTo) continue;
             var (end, isWhole) = Scan(segment, from: -1);
+            if (isWhole && failure.IsRestored) continue;
             if (end < next && failure.Explains(end)
                 && (!isWhole || failure.Entry is { IsGapless: true } || WasLonger(segment, end))) return at;
         }

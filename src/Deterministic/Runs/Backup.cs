@@ -35,9 +35,8 @@ internal sealed class Backup
         foreach (var (path, file) in files) (_, disk.Find(path).ModifiedMs, disk.Find(path).IsCopy) = file;
     }
 
-    /// <summary>Drops all but the snapshots and transaction logs, as ZooKeeper's runbooks do.</summary>
-    public void KeepOnlyHistoryOf(Server server) => _files[server] =
-        _files[server].Where(file => HostOperator.LogOrSnapshot().IsMatch(file.Key)).ToDictionary();
+    public void Exclude(Server server, Func<string, bool> isExcluded) =>
+        _files[server] = _files[server].Where(file => !isExcluded(file.Key)).ToDictionary();
 
     private static bool IsMetadata(Server server, string path) =>
         !server.IsBroker || path.Contains(FolderSurvey.EnsembleFolder, StringComparison.Ordinal);

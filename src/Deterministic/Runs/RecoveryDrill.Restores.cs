@@ -1,5 +1,6 @@
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
+using Reference.Ensemble.Storage;
 using Reference.Replication.Groups;
 
 namespace Reference.Deterministic.Runs;
@@ -7,6 +8,8 @@ namespace Reference.Deterministic.Runs;
 /// <summary>The disasters after which servers have older or fewer files than they had.</summary>
 internal sealed partial class RecoveryDrill
 {
+    private const int RareSnapCount = 300;
+
     private async Task RestoreColdBackupAsync()
     {
         await StopAsync(run.Servers, "takes a backup");
@@ -64,8 +67,12 @@ internal sealed partial class RecoveryDrill
     {
         await StopAsync(run.Servers, "restores it");
         await _clients.StopAsync();
+        // ZooKeeper's runbooks copy only snapshots and logs.
         if (run.EnsembleServers is [{ IsNode: false } lone] && Random.Next(2) == 0)
-            ofMetadata.KeepOnlyHistoryOf(lone);
+            ofMetadata.Exclude(lone, path => !HostOperator.LogOrSnapshot().IsMatch(path));
+        // The manual always excludes logEnd. That is needed only if a new log file begins during the copy.
+        foreach (var server in run.Plan.Mix!.SnapCount < RareSnapCount ? run.EnsembleServers : [])
+            ofMetadata.Exclude(server, path => path.EndsWith(StorageNames.LogEnd, StringComparison.Ordinal));
         foreach (var server in run.Servers)
             Backup.Restore(server, ofRecords is [] ? null : Random.Any(ofRecords), ofMetadata);
         _clients.ForgetSince(ofMetadata.BeganUs, kind => kind == WriteKind.Znode);

@@ -45,7 +45,7 @@ public static class Recovery
         {
             return Read(disk, log, isObserver, hasPeers);
         }
-        catch (MissingDataException e) when (e.LacksOnlyLogEnd && IsRestored(disk))
+        catch (MissingDataException e) when (e.IsHotBackup)
         {
             log.LogWarning("{Folder} was copied while its server ran: {What}. This server goes on with the log that it "
                 + "has", disk.Root, e.Message);
@@ -64,10 +64,16 @@ public static class Recovery
         }
     }
 
-    /// <summary>In a backup of a running server, the file <c>logEnd</c> may be newer than the log.</summary>
+    /// <summary>Returns whether the last log file is a whole copy of an earlier state. It then ends with preallocated
+    /// zeros, unlike a copy that was cut off, and accounts for the newest snapshot.</summary>
     [Rule("ZAB-DISK-12")]
-    private static bool IsRestored(IDisk disk) =>
-        Zxids(disk, "log.") is [.., var newest] && disk.IsCopy(LogFile.NameOf(newest));
+    private static bool WasCopiedInUse(IDisk disk, LogContent log, Zxid snapshot)
+    {
+        using var file = disk.Open(log.Name, create: false);
+        return disk.IsCopy(log.Name) && log.TornBytes == 0 && file.Length >= log.End + LogFormat.SizeOf(0)
+            && (snapshot < log.First || log.Records.Any(one =>
+                one.Record.Kind == LogRecordKind.InstallSnapshot && one.Record.Zxid == snapshot));
+    }
 
     private static Recovered Read(IDisk disk, ILogger log, bool isObserver, bool hasPeers)
     {
@@ -183,9 +189,7 @@ public static class Recovery
                 throw new MissingDataException($"the log was synced up to byte {synced.Offset} of file number "
                     + $"{synced.Sequence}, but ends at byte {end} of file number {content.Sequence}, {name}")
                 {
-                    // A snapshot that the log doesn't account for may have replaced its last records.
-                    LacksOnlyLogEnd = baseZxid < content.First || records.Any(one =>
-                        one.Record.Kind == LogRecordKind.InstallSnapshot && one.Record.Zxid == baseZxid),
+                    IsHotBackup = synced.Sequence == content.Sequence && WasCopiedInUse(disk, content, baseZxid),
                 };
             if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "

@@ -294,6 +294,21 @@ public sealed class StorageTests
         Assert.Equal(isBackup, restarted.Recovered.Durable.HasVote);
     }
 
+    [Theory, InlineData(0), InlineData(-8), Trait("Rule", "ZAB-DISK-12")]
+    public async Task A_copy_of_a_log_that_was_cut_off_counts_as_data_loss(int shift)
+    {
+        using var folder = new TemporaryFolder();
+        await using (var first = new ServerOnDisk(folder))
+            await first.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2)]);
+        var cut = LogContent.Read(new FileDisk(folder.Path), FirstLog, isLast: true).Records[0].End + shift;
+        using (var log = File.OpenWrite(folder.At(FirstLog))) log.SetLength(cut);
+        File.SetLastWriteTimeUtc(folder.At(FirstLog), DateTime.UtcNow.AddHours(-1));
+
+        await using var restarted = new ServerOnDisk(folder);
+
+        Assert.False(restarted.Recovered.Durable.HasVote);
+    }
+
     [Fact]
     public async Task The_saved_end_of_a_removed_log_says_nothing_about_the_next_log()
     {

@@ -184,6 +184,17 @@ public sealed class Restores : ConfiguredCluster
         Assert.DoesNotContain(_warnings, line => line.Contains("is a copy"));
     }
 
+    [Fact, Trait("Rule", "LOG-DIR-9")]
+    public async Task A_restored_log_keeps_the_segments_after_a_gap_that_its_ledger_takes_for_unflushed()
+    {
+        await Fill(1);
+        RemoveSegments(1, 2);
+        await Shell(@"touch 1/.restored && sed -i -E 's/^([0-9]{20}) [0-9]{20}(.)[0-9]{10}/\1 " + new string('0', 20)
+            + @"\20000000001/' 1/log-ledger");
+
+        Assert.Equal(Records, await NextOffset(await Start(1)));
+    }
+
     private async Task Shell(string commands) =>
         Assert.Equal(0, (await Clients.Installed.Run("bash", $"cd '{Folder.Path}' && {commands}")).ExitCode);
 

@@ -154,7 +154,7 @@ public class TransactionLogTests : LogOnDisk
         {
             Assert.InRange(log.Transactions.Aborted.Count, 1, 2 * LogProducers.AbortsKept);
             var replayed = TransactionIndex.Of(log.IdempotentBatches());
-            Assert.Equal(replayed.Aborted, log.Aborted.MarkedIn(0, log.EndOffset));
+            Assert.Equal(replayed.Aborted, log.Aborted.EndedIn(0, log.EndOffset));
             for (long from = 0; from < log.EndOffset; from += 37)
                 Assert.Equal(replayed.AbortedIn(from, from + 50).ToArray(), AbortedIn(log, from, from + 50));
         }
@@ -176,7 +176,7 @@ public class TransactionLogTests : LogOnDisk
             Assert.Equal(committed, ReadCommitted(log));
         }
         // The last batches of the producer and of each segment stay, with their markers.
-        Assert.InRange(log.Aborted.MarkedIn(0, log.EndOffset).Count(), 1, 20);
+        Assert.InRange(log.Aborted.EndedIn(0, log.EndOffset).Count(), 1, 20);
         log.Dispose();
     }
 
