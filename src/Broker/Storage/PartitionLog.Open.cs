@@ -50,7 +50,8 @@ public sealed partial class PartitionLog
                 isLast: segments.Skip(i + 1).All(later => later.Log.Length == 0 && later.BaseOffset > knownEnd));
             DeleteCopied(segments, i);
         }
-        if (segments.Count > 0) SegmentRecovery.CheckLastOffset(segments[^1], knownEnd);
+        // A restored ledger is from another moment than its log.
+        if (segments.Count > 0 && !isRestored) SegmentRecovery.CheckLastOffset(segments[^1], knownEnd);
         while (!stoppedCleanly && segments is [.., var before, { Size: 0 } last]
             && Math.Max(before.NextOffset, knownEnd) < last.BaseOffset)
         {

@@ -149,13 +149,15 @@ internal sealed partial class RecoveryDrill
     /// leader by themselves.</summary>
     private Task AcceptLossesAsync() => Operator.UntilAsync(async () =>
     {
-        if (await FindProblemAsync() is not { } problem) return null;
+        // At first, brokers may show the restored metadata, in which all is well.
+        var before = await FindProblemAsync();
+        await Process.Running.Sleep(1_000_000);
+        if ((await FindProblemAsync() ?? before) is not { } problem) return null;
         if (HasBrokers && run.Servers.All(server => server.IsReady)) await TryAskAsync(ElectAsync);
         return problem;
 
         async Task ElectAsync(AdminClient admin)
         {
-            await Process.Running.Sleep(1_000_000);
             TopicPartition[] leaderless =
             [
                 .. from topic in (await admin.MetadataAsync()).Topics

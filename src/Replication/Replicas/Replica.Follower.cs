@@ -10,7 +10,8 @@ public partial class Replica
     /// <summary>If a follower has lost records from its disk, it deletes its whole log so that it can copy the leader's
     /// log from the start.</summary>
     /// <remarks>The lost records may leave a hole in the middle of the log. A comparison of leader epochs wouldn't show
-    /// this hole.</remarks>
+    /// this hole. But the follower waits until its leader has answered: a dead one may come back with even less.
+    /// </remarks>
     [Rule("REPL-DISK-1")]
     protected virtual Step DropIncomplete(ReplicaState s) =>
         s.IsIncomplete ? ResetLog(s with { IsIncomplete = false }, 0) : new(s, []);
@@ -38,7 +39,7 @@ public partial class Replica
             return new(s, [], Ignored: "not the response to the latest request");
         if (i.Error != ReplicaError.None) return new(s, [new SetAlarm(ReplicaAlarm.Retry)]);
 
-        return TruncateBy(s, i.End);
+        return s.IsIncomplete ? DropIncomplete(s).Then(StartFetching) : TruncateBy(s, i.End);
     }
 
     /// <summary>The follower truncates its log to remove records that the leader doesn't have. If the remaining records

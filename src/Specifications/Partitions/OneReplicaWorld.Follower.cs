@@ -47,7 +47,8 @@ internal sealed partial class OneReplicaWorld
         if (input is not (FetchAnswered or EpochEndAnswered or LeaderUnreachable)) return;
         var (old, log) = (LogModel.Of(before.Disk), LogModel.Of(Disk));
         if (!effects.Any(effect => effect is Fetch or AskEpochEnd)) _host = _host with { Request = null };
-        if (input is EpochEndAnswered { Error: ReplicaError.None, End: var end })
+        if (input is EpochEndAnswered { Error: ReplicaError.None } && _isIncomplete) _isIncomplete = Disk.End > 0;
+        else if (input is EpochEndAnswered { Error: ReplicaError.None, End: var end })
         {
             var isUndefined = end == EpochEnd.Undefined;
             Require("REPL-TRUNC-2", "a follower keeps exactly the records that its leader may have",
@@ -94,6 +95,7 @@ internal sealed partial class OneReplicaWorld
         if (effects.LastOrDefault(effect => effect is AskEpochEnd or Fetch or Flush) is { } request)
             _asked = (request as AskEpochEnd)?.Epoch;
         _agrees |= Disk.Start == Disk.End;
+        Require("REPL-DISK-1", "a follower drops a log with a hole", !_isIncomplete || !effects.OfType<Fetch>().Any());
         foreach (var fetch in effects.OfType<Fetch>())
             Require("REPL-TRUNC-1",
                 "a follower confirms only records that are stored, and that its leader has vouched for",

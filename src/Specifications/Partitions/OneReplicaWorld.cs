@@ -106,7 +106,8 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         Require("REPL-FENCE", "a stale or forged message changes nothing",
             !isStale || (step.State == before._host.State && step.Effects.All(IsRefusal)));
         Require("REPL-TRUNC", "only a producer, a leader's response or a deletion changes a log",
-            (Disk.Start, Disk.End) == (before.Disk.Start, before.Disk.End) || _isIncomplete
+            (Disk.Start, Disk.End) == (before.Disk.Start, before.Disk.End)
+                || (_isIncomplete && before._host.State.Log.Epochs.Last == LeaderEpoch.None)
                 || input is ProduceReceived or TransactionVerified or DeleteRecordsReceived or FetchAnswered
                 or EpochEndAnswered or StopReplicaReceived { Delete: true });
         CheckCommand(input, step.Effects, isStale);

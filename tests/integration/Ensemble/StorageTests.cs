@@ -279,7 +279,7 @@ public sealed class StorageTests
         Assert.False(restarted.Recovered.Durable.HasVote);
     }
 
-    [Theory, InlineData(true), InlineData(false), Trait("Rule", "ZAB-DISK-12")]
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "ZAB-DISK-12"), Trait("Tier", "Full")]
     public async Task A_log_that_is_older_than_its_saved_end_keeps_its_vote_only_in_a_backup(bool isBackup)
     {
         using var folder = new TemporaryFolder();

@@ -153,7 +153,7 @@ public sealed class Restores : ConfiguredCluster
         await Until(() => Task.FromResult(WhyNotHealthy(1)?.Contains("leader of t-0, but has refused") == true));
     }
 
-    [Theory, InlineData(false), InlineData(true), Trait("Rule", "LOG-DIR-9")]
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "LOG-DIR-9"), Trait("Tier", "Full")]
     public async Task A_broker_that_is_restored_alone_does_not_make_the_others_cut_their_logs(bool isRunning)
     {
         await Fill(1, 2);
@@ -173,7 +173,7 @@ public sealed class Restores : ConfiguredCluster
         Assert.False(File.Exists(Folder.At("1/.restored")));
     }
 
-    [Fact, Trait("Rule", "LOG-DIR-9")]
+    [Fact, Trait("Rule", "LOG-DIR-9"), Trait("Tier", "Full")]
     public async Task A_stopped_brokers_folder_that_is_moved_to_another_disk_stays_intact()
     {
         await Fill(1, 2);
@@ -184,7 +184,7 @@ public sealed class Restores : ConfiguredCluster
         Assert.DoesNotContain(_warnings, line => line.Contains("is a copy"));
     }
 
-    [Fact, Trait("Rule", "LOG-DIR-9")]
+    [Fact, Trait("Rule", "LOG-DIR-9"), Trait("Tier", "Full")]
     public async Task A_restored_log_keeps_the_segments_after_a_gap_that_its_ledger_takes_for_unflushed()
     {
         await Fill(1);

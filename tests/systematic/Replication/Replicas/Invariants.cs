@@ -26,10 +26,11 @@ public class ReplicaInvariantsTests
         var before = Rules.Recover(log, MinTwo, cleanly: false, isIncomplete: true);
 
         var deleted = before.After(new StopReplicaReceived(new(3), Delete: true));
-        var following = before.After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
+        var asking = before.After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
+        var following = asking.After(new EpochEndAnswered(new(3), new(1), ReplicaError.None, new(new(1), 8)));
 
         Assert.Equal((0L, 0L), (deleted.HighWatermark, following.HighWatermark));
         Assert.True(HighWatermarkNeverGoesBack.Holds((before, deleted)));
-        Assert.True(HighWatermarkNeverGoesBack.Holds((before, following)));
+        Assert.True(HighWatermarkNeverGoesBack.Holds((asking, following)));
     }
 }

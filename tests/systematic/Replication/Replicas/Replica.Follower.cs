@@ -24,9 +24,10 @@ public class ReplicaFollowerTests
         var waiting = back.After(new LeaderAndIsrReceived(State(-1, 2, [new(2)]), All, 1000));
         Assert.True(waiting.IsIncomplete);          // The replica keeps its log until it can copy the leader's log.
         Assert.Equal(5, waiting.Log.End);
-        var following = waiting.Take(new LeaderAndIsrReceived(State(2, 3, [new(2)]), All, 1000));
-        Assert.Equal([new SetAlarm(ReplicaAlarm.Checkpoint), new TruncateFully(0), new Fetch(new(2), new(3), 0)],
-            following.Effects.ToArray());
+        var asking = waiting.After(new LeaderAndIsrReceived(State(2, 3, [new(2)]), All, 1000));
+        Assert.Equal(5, asking.Log.End);            // The leader may be dead.
+        var following = asking.Take(End(1, 1, 8));
+        Assert.Equal([new TruncateFully(0), new Fetch(new(2), new(3), 0)], following.Effects.ToArray());
         Assert.False(following.State.IsIncomplete);
     }
 
