@@ -45,17 +45,17 @@ public static class Recovery
         {
             return Read(disk, log, isObserver, hasPeers);
         }
-        catch (MissingDataException e) when (e.IsHotBackup)
-        {
-            log.LogWarning("{Folder} was copied while its server ran: {What}. This server goes on with the log that it "
-                + "has", disk.Root, e.Message);
-            disk.Delete(StorageNames.Committed);
-            LogEnd.Forget(disk);
-            return Run(disk, log, isObserver, hasPeers);
-        }
         catch (MissingDataException e)
         {
             if (!hasPeers && LoneServer.TryAcceptLoss(disk, e.Message, log)) return Read(disk, log, false, hasPeers);
+            if (e.IsHotBackup)
+            {
+                log.LogWarning("{Folder} was copied while its server ran: {What}. This server goes on with the log "
+                    + "that it has", disk.Root, e.Message);
+                disk.Delete(StorageNames.Committed);
+                LogEnd.Forget(disk);
+                return Run(disk, log, isObserver, hasPeers);
+            }
             var suffix = SetAside(disk);
             log.LogError("data is missing in {Folder}: {What}. This server has no vote until it has copied everything "
                 + "from its leader. The remaining files were renamed to *{Suffix}",
