@@ -195,6 +195,35 @@ public sealed class Restores : ConfiguredCluster
         Assert.Equal(Records, await NextOffset(await Start(1)));
     }
 
+    [Fact, Trait("Rule", "LOG-DIR-9")]
+    public async Task A_damaged_base_offset_in_a_restored_log_stops_the_start_and_deletes_no_segment()
+    {
+        await Fill(1);
+        using (var segment = File.OpenWrite(Folder.At($"1/t-0/{2:D20}.log")))
+        {
+            segment.Position = 6;
+            segment.WriteByte(1);
+        }
+        File.WriteAllText(Folder.At("1/.restored"), "");
+
+        await Assert.ThrowsAsync<CorruptFileException>(() => Start(1));
+
+        Assert.Equal(Records, Directory.GetFiles(Folder.At("1/t-0"), "*.log").Length);
+    }
+
+    [Fact, Trait("Rule", "LOG-DIR-9")]
+    public async Task A_restored_log_drops_the_segments_that_compaction_merged_during_the_copy()
+    {
+        await Fill(1);
+        for (var merged = 1; merged < Records; merged++)
+            File.AppendAllBytes(
+                Folder.At($"1/t-0/{0:D20}.log"), File.ReadAllBytes(Folder.At($"1/t-0/{merged:D20}.log")));
+        RemoveSegments(1, Records - 1);
+        File.WriteAllText(Folder.At("1/.restored"), "");
+
+        Assert.Equal(Records, await NextOffset(await Start(1)));
+    }
+
     private async Task Shell(string commands) =>
         Assert.Equal(0, (await Clients.Installed.Run("bash", $"cd '{Folder.Path}' && {commands}")).ExitCode);
 
