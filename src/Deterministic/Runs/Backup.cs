@@ -1,5 +1,6 @@
 using Reference.Broker.Storage;
 using Reference.Deterministic.Scheduling;
+using Reference.Ensemble.Storage;
 using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
@@ -14,13 +15,16 @@ internal sealed class Backup
     public long BeganUs { get; } = Process.Running.Scheduler.NowUs;
 
     /// <summary>Copies one file after another, like <c>tar</c>, while the servers may go on writing.</summary>
-    public static async Task<Backup> TakeAsync(IEnumerable<Server> servers, Random random)
+    public static async Task<Backup> TakeAsync(IEnumerable<Server> servers, Random random, bool isLogEndFirst = false)
     {
         var backup = new Backup();
-        foreach (var isMetadata in (bool[])[false, true])
+        for (var turn = 0; turn <= 2; turn++)
             foreach (var server in servers)
-                await backup.CopyAsync(server, "", path => IsMetadata(server, path) == isMetadata, random);
+                await backup.CopyAsync(server, "", path => TurnOf(server, path) == turn, random);
         return backup;
+
+        int TurnOf(Server server, string path) => !IsMetadata(server, path) ? 0
+            : isLogEndFirst && path.EndsWith(StorageNames.LogEnd, StringComparison.Ordinal) ? 1 : 2;
     }
 
     /// <summary>Replaces the files of a stopped server.</summary>

@@ -1,6 +1,5 @@
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
-using Reference.Ensemble.Storage;
 using Reference.Replication.Groups;
 
 namespace Reference.Deterministic.Runs;
@@ -70,9 +69,6 @@ internal sealed partial class RecoveryDrill
         // ZooKeeper's runbooks copy only snapshots and logs.
         if (run.EnsembleServers is [{ IsNode: false } lone] && Random.Next(2) == 0)
             ofMetadata.Exclude(lone, path => !HostOperator.LogOrSnapshot().IsMatch(path));
-        // The manual always excludes logEnd. That is needed only if a new log file begins during the copy.
-        foreach (var server in run.Plan.Mix!.SnapCount < RareSnapCount ? run.EnsembleServers : [])
-            ofMetadata.Exclude(server, path => path.EndsWith(StorageNames.LogEnd, StringComparison.Ordinal));
         foreach (var server in run.Servers)
             Backup.Restore(server, ofRecords is [] ? null : Random.Any(ofRecords), ofMetadata);
         _clients.ForgetSince(ofMetadata.BeganUs, kind => kind == WriteKind.Znode);
@@ -121,7 +117,9 @@ internal sealed partial class RecoveryDrill
     /// <summary>Sometimes a server restarts during the copy.</summary>
     private async Task<Backup> BackUpAsync()
     {
-        var backup = Backup.TakeAsync(Operator.Shuffled(run.Servers), Random);
+        // The manual always copies logEnd first. That is needed only if a new log file begins during the copy.
+        var backup = Backup.TakeAsync(
+            Operator.Shuffled(run.Servers), Random, isLogEndFirst: run.Plan.Mix!.SnapCount < RareSnapCount);
         if (Random.Next(3) == 0)
         {
             Server[] restarting = [Operator.Shuffled(run.Servers)[0]];

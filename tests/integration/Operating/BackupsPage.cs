@@ -65,7 +65,7 @@ public sealed class BackupsPage : IAsyncLifetime
         await Stop();
 
         await Run("mv $METADATA $BACKUP/old-metadata; mv $RECORDS $BACKUP/old-records", isNode);
-        await Run(Blocks[Restore + tool], isNode);
+        await Run(Blocks[Restore + tool] + "test -s $METADATA/version-2/logEnd", isNode);
         await Start(isNode);
         await Run(Blocks[Election], isNode);
 
