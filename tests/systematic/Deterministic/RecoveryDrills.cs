@@ -15,7 +15,7 @@ public class RecoveryDrills
         Plans(seed: 1).Where(plan => plan is { Mix.Shape: Shape.OneEnsembleServer, HasTwoLogDirs: true });
 
     [Fact, Trait("Tier", "Full")]
-    public void A_cluster_recovers_from_each_kind_of_disaster_and_the_run_repeats_exactly()
+    public void A_cluster_recovers_from_restores_full_disks_and_clock_jumps_and_the_run_repeats_exactly()
     {
         var runs = Correct.RunAll(Enumerable.Repeat(
             WithBrokers.First() with { Disasters = Enum.GetValues<Disaster>() }, 2));
@@ -30,11 +30,12 @@ public class RecoveryDrills
     [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
     [InlineData("trusted-backup", "RestoreOneBroker", "lacks the")]
     [InlineData("stale-date", "JumpClocks", "although it has committed")]
-    public void A_drill_finds_a_rule_that_is_taken_back(string bug, string disaster, string finding) =>
+    public void Simulated_restores_and_clock_jumps_find_each_planted_bug(
+        string bug, string disaster, string finding) =>
         Assert.Contains(finding, FirstFindingAmong(WithBrokers.Where(plan => !plan.Mix!.Preallocates)
             .Select(plan => plan with { Bug = bug, Disasters = [Enum.Parse<Disaster>(disaster)] })));
 
     [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-DISK-12")]
-    public void A_hundred_runs_with_disasters_end_with_a_serving_cluster() =>
+    public void A_hundred_runs_with_restores_full_disks_and_clock_jumps_end_with_a_serving_cluster() =>
         Assert.Empty(Correct.RunAll(Plans(seed: 2).Take(100))[^1].Findings);
 }

@@ -20,7 +20,7 @@ public partial class ControllerTests
     [InlineData("0 0 0", "0 9 0 1@0", -1, 3)]
     [InlineData("2 2 0", "2 9 0 1@2", -1, 3)]
     [InlineData("0 0 0", null, -1, 3)]                      // an older release reports nothing
-    public void Without_an_intact_replica_the_best_log_leads_if_it_contains_the_others_or_an_operator_asks(
+    public void Without_an_intact_replica_the_most_recent_log_leads_if_it_contains_the_others_or_on_ElectLeaders(
         string second, string? third, int byItself, int onRequest)
     {
         var cluster = WithoutIntactReplica(second, third);
@@ -50,7 +50,7 @@ public partial class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-DISK-2")]
-    public void Only_an_operator_accepts_a_loss_in_the_topic_of_the_transaction_coordinators()
+    public void Only_an_unclean_ElectLeaders_accepts_a_loss_in___transaction_state()
     {
         const string Topic = "__transaction_state";
         var cluster = Started();
