@@ -6,7 +6,7 @@ namespace Reference.Coyote.Runs;
 /// ASPLOS 2010). So one task can wait for hundreds of another's steps.</summary>
 /// <remarks>Unlike in the paper, a preemption draws the priorities of the others anew, so its bound doesn't hold for
 /// bugs that need several.</remarks>
-internal sealed class PctStrategy : Strategy
+internal sealed class PctStrategy : PriorityStrategy
 {
     private const double GoldenRatio = 0.618033988749895;
 
@@ -14,7 +14,7 @@ internal sealed class PctStrategy : Strategy
     private readonly int[] _preemptions;
     private readonly ulong _laterSeed;
 
-    public PctStrategy(Plan plan) : base(plan)
+    public PctStrategy(Plan plan) : base(plan, inherits: true)
     {
         _preemptsAtNewSites = plan.Preemption is null;
         var count = Count(plan.Length);

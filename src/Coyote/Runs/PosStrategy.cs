@@ -4,7 +4,7 @@ namespace Reference.Coyote.Runs;
 
 /// <summary>Gives each step a priority of its own, which is drawn again when another task touches the same field (Yuan
 /// et al., CAV 2018). Locks are no such conflict.</summary>
-internal sealed class PosStrategy(Plan plan) : Strategy(plan)
+internal sealed class PosStrategy(Plan plan) : PriorityStrategy(plan, inherits: false)
 {
     private readonly Dictionary<ulong, SharedAccess> _pending = [];
 

@@ -2,14 +2,14 @@ namespace Reference.Coyote.Runs;
 
 /// <summary>Stops one task at or just after an instruction at which earlier runs had <see cref="Conflicts"/>, as
 /// RaceFuzzer does (Sen, PLDI 2008). Few of a library's thousands of steps are such ones.</summary>
-internal sealed class RaceStrategy : Strategy
+internal sealed class RaceStrategy : PriorityStrategy
 {
     private readonly int _site;
     private readonly bool _mixesOthers;
     private int _visitsLeft, _stepsLeft, _stoppedFor;
     private object? _stopped;
 
-    public RaceStrategy(Plan plan) : base(plan)
+    public RaceStrategy(Plan plan) : base(plan, inherits: true)
     {
         // The simplest run is the likeliest: at the first visit, one task after the other runs as far as it can.
         (_site, _visitsLeft, _stoppedFor) = (plan.Site, 1, int.MaxValue);

@@ -1,0 +1,7 @@
+namespace Reference.Coyote.Runs;
+
+/// <summary>Picks any operation at each step.</summary>
+internal sealed class UniformStrategy(Plan plan) : Strategy(plan)
+{
+    protected override object Any(List<object> enabled, object current) => enabled[Below(enabled.Count)];
+}
