@@ -60,6 +60,7 @@ internal static class RuntimePass
             ("Signal", nameof(ManualResetEventSlim), "Set") => (nameof(Workers.Signal), []),
             ("WaitSignal", nameof(ManualResetEventSlim), "Wait") => (nameof(Workers.Wait), []),
             ("Dispose", nameof(ManualResetEventSlim), "Dispose") => (nameof(Workers.Close), []),
+            ("Enter", nameof(Monitor), "Enter") when call.Parameters.Count == 1 => (nameof(Workers.Enter), []),
             ("Exit", nameof(Monitor), "Exit") => (nameof(Workers.Exit), []),
             (_, _, "StartMonitoringDeadlocks") => (nameof(Workers.Watch), []),
             ("SetCurrentExecutionContext", _, "SetSynchronizationContext") => (nameof(Workers.Begin), []),

@@ -74,10 +74,15 @@ internal sealed class Workers : IDisposable
         else turn.Set();
     }
 
-    public static void Wait(ManualResetEventSlim turn)
+    public static void Wait(ManualResetEventSlim turn) => WithoutContext(turn, static turn =>
     {
         if (turn is Worker worker) worker.AwaitTurn();
         else turn.Wait();
+    });
+
+    public static void Enter(object runtimeLock)
+    {
+        if (!Monitor.TryEnter(runtimeLock)) WithoutContext(runtimeLock, Monitor.Enter);
     }
 
     public static void Close(ManualResetEventSlim turn)
@@ -131,6 +136,22 @@ internal sealed class Workers : IDisposable
 
     private static Workers? Of(object runtime) =>
         Configured.TryGetValue(ConfigurationOf(runtime), out var workers) ? workers : null;
+
+    /// <summary>.NET lets a <see cref="SynchronizationContext"/> take over each wait of its thread. That of a test
+    /// would take steps while it isn't the thread's turn.</summary>
+    private static void WithoutContext<T>(T target, Action<T> wait)
+    {
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            wait(target);
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
 
     private static void WakeAtExit(EventWaitHandle sleeper)
     {

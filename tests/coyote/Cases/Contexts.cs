@@ -73,6 +73,32 @@ public class Contexts
         }
     }
 
+    [Fact]
+    public Task A_SynchronizationContext_may_override_Wait() => Passes(async () =>
+    {
+        var count = 0;
+        await Twice(() =>
+        {
+            SynchronizationContext.SetSynchronizationContext(new CountsWaits());
+            Task.Run(() => Interlocked.Increment(ref count)).Wait();
+            SynchronizationContext.SetSynchronizationContext(null);
+        });
+        Assert.Equal(2, count);
+    });
+
+    private sealed class CountsWaits : SynchronizationContext
+    {
+        private int _waits;
+
+        public CountsWaits() => SetWaitNotificationRequired();
+
+        public override int Wait(IntPtr[] handles, bool waitAll, int timeout)
+        {
+            Interlocked.Increment(ref _waits);
+            return base.Wait(handles, waitAll, timeout);
+        }
+    }
+
     private sealed class Loop : SynchronizationContext
     {
         public BlockingCollection<Action> Work { get; } = [];
