@@ -42,6 +42,18 @@ internal static class UnsafeCollections
         return null;
     }
 
+    /// <summary>Returns the <c>ConcurrentDictionary</c> that an object is or wraps, or null.</summary>
+    public static object? ConcurrentBehind(object target)
+    {
+        for (var type = target.GetType(); type is not null; type = type.BaseType)
+        {
+            if (type.Name == "ConcurrentDictionary`2") return target;
+            if (type.Name == "ReadOnlyDictionary`2" && SourceOf(type)?.GetValue(target) is { } inner)
+                return ConcurrentBehind(inner);
+        }
+        return null;
+    }
+
     /// <summary>A subclass that overrides a method may take a lock there.</summary>
     private static bool IsUnsafe(Type type) => (!type.IsNested && Include(type.Namespace, type.Name))
         || IsBuilder(type.Namespace, type.Name) || type.IsAssignableTo(typeof(INotThreadSafe))

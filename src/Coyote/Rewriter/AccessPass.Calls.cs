@@ -19,6 +19,7 @@ internal sealed partial class AccessPass
             && (call.DeclaringType.IsArray || CollectionCalls.IsPlainAccess(call));
         var usesTarget = !isPlain && (CollectionCalls.UsesTarget(call) || CollectionCalls.UsesStream(call));
         var passed = isPlain ? [] : CollectionCalls.UsedArguments(call);
+        var copied = CollectionCalls.CopiedArguments(call);
         var generic = instruction.Previous is { OpCode.Code: Code.Constrained, Operand: TypeReference type }
             ? type
             : null;
@@ -33,12 +34,18 @@ internal sealed partial class AccessPass
             : reach.HasFlag(Reach.Library) && call.Name is "OnCompleted" or "UnsafeOnCompleted"
                 && call.Parameters is [{ ParameterType.FullName: "System.Action" }];
         var isAtomic = AtomicOf(call) is not null;
-        List<VariableDefinition> arguments = isAtomic || hasTarget || startsBody || usesTarget || passed.Count > 0
+        List<VariableDefinition> arguments =
+            isAtomic || hasTarget || startsBody || usesTarget || passed.Count + copied.Count > 0
             ? [.. call.Parameters.Select(it => Operand(it.ParameterType.WithArgumentsOf(call), it.Index))]
             : [];
         code.AddRange(arguments.Select(argument => Create(OpCodes.Stloc, argument)).Reverse());
         foreach (var (index, writes) in passed)
             code.AddRange([Create(OpCodes.Ldloc, arguments[index]), .. Details(call, writes), Before(null)]);
+        foreach (var (index, item) in copied)
+        {
+            code.AddRange([Create(OpCodes.Ldloc, arguments[index]), CallTo(typeof(Copies), nameof(Copies.Watch), item),
+                Create(OpCodes.Stloc, arguments[index])]);
+        }
         var changesTarget = CollectionCalls.ChangesTarget(call);
         if (usesTarget) code.AddRange([Create(OpCodes.Dup), .. Details(call, changesTarget), Before(generic)]);
         if (startsBody)

@@ -34,6 +34,19 @@ internal static partial class CollectionCalls
             .Select(parameter => (parameter.Index, changesFirst && parameter.Index == 0))];
     }
 
+    /// <summary>Returns the sequences that the call, or the query that it makes, may count and then copy. Only those
+    /// whose items may be the pairs of a dictionary matter.</summary>
+    public static List<(int Index, TypeReference Item)> CopiedArguments(MethodReference call) =>
+    [
+        .. from parameter in call.Parameters
+           where parameter.ParameterType.Name == "IEnumerable`1" && call.Name != nameof(Enumerable.AsEnumerable)
+               && (call.DeclaringType.FullName == "System.Linq.Enumerable"
+                   || call.DeclaringType.Namespace.StartsWith("System.Collections.", StringComparison.Ordinal))
+           let item = ((GenericInstanceType)parameter.ParameterType.WithArgumentsOf(call)).GenericArguments[0]
+           where item.Name == "KeyValuePair`2" || (item.IsGenericParameter && item.CanBeBoxed())
+           select (parameter.Index, item),
+    ];
+
     /// <summary>Whether the call reads or writes shared memory in a way that needs a switch, but no alarm.</summary>
     public static bool IsPlainAccess(MethodReference call) =>
         call.DeclaringType.GetElementType().FullName is var type && (type, call.Name) switch

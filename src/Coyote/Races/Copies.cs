@@ -1,0 +1,43 @@
+using System.Collections;
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Races;
+
+/// <summary>LINQ and the collections of .NET copy an <c>ICollection</c> in two calls, <c>Count</c> and <c>CopyTo</c>.
+/// If a <c>ConcurrentDictionary</c> changes in between, the copy throws or ends with empty pairs.</summary>
+internal static class Copies
+{
+    private const int Site = int.MinValue / 2;
+
+    /// <summary>Rewritten code calls this with each sequence that it passes to such a method.</summary>
+    public static IEnumerable<T>? Watch<T>(IEnumerable<T>? source) => source is ICollection<T> items
+        && Accesses.OfThread is { SwitchesAtCalls: true } && UnsafeCollections.ConcurrentBehind(source) is { } map
+            ? new Interruptible<T>(items, map)
+            : source;
+
+    private sealed class Interruptible<T>(ICollection<T> items, object map) : ICollection<T>
+    {
+        public int Count => items.Count;
+
+        public bool IsReadOnly => true;
+
+        public void CopyTo(T[] array, int arrayIndex)
+        {
+            Hooks.Call(map, Reach.ReadsTarget | Reach.NeedsSwitch, Site);
+            items.CopyTo(array, arrayIndex);
+        }
+
+        public bool Contains(T item) => items.Contains(item);
+
+        public IEnumerator<T> GetEnumerator() => items.GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+        public void Add(T item) => throw new NotSupportedException();
+
+        public bool Remove(T item) => throw new NotSupportedException();
+
+        public void Clear() => throw new NotSupportedException();
+    }
+}

@@ -1,0 +1,42 @@
+using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
+
+namespace Cases;
+
+public class CopiedDictionaries
+{
+    [Fact]
+    public void Counting_and_then_copying_a_ConcurrentDictionary_races_an_insertion()
+    {
+        Func<ConcurrentDictionary<int, int>, object>[] copies =
+        [
+            map => map.ToList(),
+            map => Enumerable.ToArray(map),
+            map => map.OrderBy(pair => pair.Key).ToList(),
+            map => new List<KeyValuePair<int, int>>(map),
+            map => new ReadOnlyDictionary<int, int>(map).ToList(),
+            map => Snapshot(map),
+        ];
+        foreach (var copy in copies) FailsInBothSearches("ArgumentException", () => BesideInsertion(copy));
+
+        static List<T> Snapshot<T>(IEnumerable<T> items)
+        {
+            List<T> all = [];
+            all.AddRange(items);
+            return all;
+        }
+    }
+
+    [Fact]
+    public Task Its_own_ToArray_and_an_enumeration_do_not() => Passes(() => BesideInsertion(map =>
+    {
+        Assert.Same(map, map.AsEnumerable());
+        return (map.ToArray(), map.Values.ToList(), map.Select(pair => pair.Key).ToList(), map.ToDictionary());
+    }));
+
+    private static Task BesideInsertion(Func<ConcurrentDictionary<int, int>, object> copy)
+    {
+        var map = new ConcurrentDictionary<int, int> { [1] = 1, [2] = 2, [3] = 3, [4] = 4 };
+        return Task.WhenAll(Task.Run(() => copy(map)), Task.Run(() => map[5] = 5));
+    }
+}
