@@ -8,6 +8,7 @@ using Reference.Coyote.Harnesses;
 using Reference.Coyote.Replacements;
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
+using Reference.Coyote.Suites;
 
 namespace Reference.Coyote;
 
@@ -18,7 +19,8 @@ public static class CoyoteTest
     private const int DefaultExploredRuns = 10_000;
 
     /// <summary>Runs <paramref name="test"/> until a run fails, or all have passed. The orders are the same each time.
-    /// If the environment variable <c>COYOTE_REPLAY</c> names a run, only that one is made.</summary>
+    /// Up to half of the runs go through the schedules with at most one preemption, and the others are random. If the
+    /// environment variable <c>COYOTE_REPLAY</c> names a run, only that one is made.</summary>
     /// <param name="test">One run. It must create the state that it changes, because runs share everything else.
     /// </param>
     /// <param name="runs">How many orders to try.</param>
@@ -68,7 +70,7 @@ public static class CoyoteTest
     public static void DescribeState(Func<object> state)
     {
         ArgumentNullException.ThrowIfNull(state);
-        ExploredThread.Current?.Execution.State = state;
+        if (ExploredThread.Current?.Execution is { Run.IsSweep: false } run) run.State = state;
     }
 
     /// <summary>Tests an object without an assertion. It generates small scenarios in which tasks call the operations
@@ -76,7 +78,8 @@ public static class CoyoteTest
     /// made one at a time in some order in which no call passes one that had ended before it began.</summary>
     /// <param name="create">Returns a new object, always in the same state. It is disposed of after use.</param>
     /// <param name="operations">None may wait for another to be called. An exception counts as a result.</param>
-    /// <param name="scenarios">How many scenarios to generate. They are the same each time.</param>
+    /// <param name="scenarios">How many random scenarios to generate. They are the same each time. Before them, the
+    /// smallest scenarios get up to as many runs as these have in all.</param>
     /// <param name="runs">How many orders to try for each scenario.</param>
     /// <param name="configure">Changes Coyote's settings, except the strategy, the seed and the number of runs.</param>
     /// <exception cref="InvalidOperationException">No such order exists, or a run failed as in
@@ -100,14 +103,7 @@ public static class CoyoteTest
     internal static ExplorationResult Explore(Func<Task> test, Action<Configuration>? configure, SearchLimits limits)
     {
         using var results = new NUnitResults();
-        var search = new Search(configure, configuration => TestingEngine.Create(configuration, () =>
-        {
-            results.BeginRun();
-            var thread = ExploredThread.Current;
-            var task = Internals.Adopt(test());
-            thread?.Finish(task);
-            return task;
-        }));
+        var search = SearchOf(test, configure, results);
         if (ReplayedPlan() is { } plan)
         {
             ThrowIfFailed(search.Replay(plan));
@@ -123,14 +119,26 @@ public static class CoyoteTest
         RequireRewritten(test);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(runs);
         using var results = new NUnitResults();
-        var search = new Search(configure, configuration => TestingEngine.Create(configuration, () =>
+        var search = SearchOf(body, configure, results);
+        if (ReplayedPlan() is { } plan)
+        {
+            ThrowIfFailed(search.Replay(plan));
+            return;
+        }
+        var (mixed, clock) = (new MixedSearch(search), Stopwatch.StartNew());
+        if (mixed.Run((uint)runs) is { } first) ThrowIfFailed(search.WithReport(search.Shrink(first)));
+        Summary.Tell(search.Runs, clock.Elapsed, mixed.Result);
+    }
+
+    private static Search SearchOf(Func<Task> test, Action<Configuration>? configure, NUnitResults results) =>
+        new(configure, configuration => TestingEngine.Create(configuration, () =>
         {
             results.BeginRun();
-            return body();
+            if (ExploredThread.Current is not { } thread) return test();
+            var task = Internals.Adopt(test());
+            thread.Finish(task);
+            return task;
         }));
-        ThrowIfFailed(ReplayedPlan() is { } plan ? search.Replay(plan)
-            : search.Sample((uint)runs) is { } first ? search.WithReport(search.Shrink(first)) : null);
-    }
 
     private static Func<Task> AsTask(Action test) => () =>
     {

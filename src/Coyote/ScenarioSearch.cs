@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using Microsoft.Coyote;
 using Microsoft.Coyote.SystematicTesting;
 using Reference.Coyote.Runs;
 using Reference.Coyote.Scenarios;
+using Reference.Coyote.Suites;
 
 namespace Reference.Coyote;
 
@@ -18,19 +20,30 @@ internal sealed class ScenarioSearch(
     /// <summary>An outcome of a sequential call, which is an exception only if all have been.</summary>
     private Outcome? _example;
 
+    private int _runs, _swept;
+
     private sealed record Finding(Trial Trial, Search Search, Failure Failure, bool IsSequential);
 
     public void Check(int scenarios)
     {
-        if (FirstFailure(Scenario.Generate(operations).Take(scenarios), (uint)runs) is not { } found)
+        var (clock, small) = (Stopwatch.StartNew(), new SmallScenarios(operations, Observe).All());
+        var found = FirstFailure(small.TakeWhile(_ => _runs < (long)scenarios * runs), it => it.Sweep((uint)runs));
+        var result =
+            $"{_swept} of its {small.Count} smallest scenarios pass in every schedule with up to 1 preemption.";
+        found ??= FirstFailure(Scenario.Generate(operations).Take(scenarios), it => it.Run((uint)runs));
+        if (found is null)
         {
-            if (!_example!.Throws) return;
-            throw new InvalidOperationException(
-                $"Nothing was tested, because no call has returned. For example, one {_example.Describe(new())}.");
+            if (_example!.Throws)
+            {
+                throw new InvalidOperationException(
+                    $"Nothing was tested, because no call has returned. For example, one {_example.Describe(new())}.");
+            }
+            Summary.Tell(_runs, clock.Elapsed, result);
+            return;
         }
         while (!found.Failure.IsUncontrolled && FirstFailure(
             found.Trial.Scenario.Simpler().Where(it => found.IsSequential || it.Orders().Skip(1).Any()),
-            (uint)runs * ShrinkingFactor) is { } smaller) found = smaller;
+            it => it.Run((uint)runs * ShrinkingFactor)) is { } smaller) found = smaller;
         Throw(found with { Failure = found.Search.WithReport(found.Search.Shrink(found.Failure)) });
     }
 
@@ -49,7 +62,7 @@ internal sealed class ScenarioSearch(
         if (search.Replay(Plan.Parse(plan)) is { } failure) Throw(new(trial, search, failure, IsSequential: false));
     }
 
-    private Finding? FirstFailure(IEnumerable<Scenario> scenarios, uint runsOfEach)
+    private Finding? FirstFailure(IEnumerable<Scenario> scenarios, Func<MixedSearch, Failure?> explore)
     {
         foreach (var scenario in scenarios.DistinctBy(scenario => $"{scenario}"))
         {
@@ -57,10 +70,26 @@ internal sealed class ScenarioSearch(
             if (Sequentially(trial, 1) is { } found) return found;
             if (_example is not { Throws: false }) _example = trial.Expected.MinBy(outcome => outcome.Throws);
             var search = SearchOf(trial.RunConcurrently);
-            if (search.Sample(runsOfEach) is { } failure)
+            var mixed = new MixedSearch(search);
+            if (explore(mixed) is { } failure)
                 return Sequentially(trial, Confirmations) ?? new(trial, search, failure, IsSequential: false);
+            (_runs, _swept) = (_runs + search.Runs, _swept + (mixed.HasSwept ? 1 : 0));
         }
         return null;
+    }
+
+    private Outcome[]? Observe(Call[] before, Call[] calls)
+    {
+        Outcome[]? outcomes = null;
+        return SearchOf(() => outcomes = Array.ConvertAll(calls, LastOutcome)).Sample(1) is null ? outcomes : null;
+
+        Outcome LastOutcome(Call last)
+        {
+            var history = new History(new([.. before, last]), create(), operations);
+            for (var call = 0; call <= before.Length; call++) history.Make(call);
+            history.DisposeOfTarget();
+            return history.Outcomes[^1];
+        }
     }
 
     private Finding? Sequentially(Trial trial, uint times)
@@ -76,7 +105,11 @@ internal sealed class ScenarioSearch(
             configuration.WithLongestStall(TimeSpan.Zero);
             configure?.Invoke(configuration);
         },
-        configuration => TestingEngine.Create(configuration, test));
+        configuration => TestingEngine.Create(configuration, () =>
+        {
+            test();
+            ExploredThread.Current?.Finish(Task.CompletedTask);
+        }));
 
     private static void Throw(Finding found) => CoyoteTest.ThrowIfFailed(
         found.Failure, found.IsSequential ? " with one call at a time" : "", prefix: $"{found.Trial.Scenario}@");

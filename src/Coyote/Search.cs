@@ -23,6 +23,8 @@ internal sealed record Failure(Plan Plan, string Bug, Run? Run)
 
     public bool HasHung => Bug.StartsWith("Potential deadlock", StringComparison.Ordinal);
 
+    public bool HasTooManySteps => Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal);
+
     public bool IsUncontrolled => Regex.IsMatch(Bug, "^Potential deadlock|is not intercepted and controlled");
 }
 
@@ -61,7 +63,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         var clock = Stopwatch.StartNew();
         foreach (var (first, length) in Plan.SeriesOf(runs))
         {
-            if (Try(first, length, isSample: true, isLate: IsLate) is { } failure) return failure;
+            if (Sample(first, length, IsLate) is { } failure) return failure;
             if (IsLate()) break;
         }
         return null;
@@ -69,13 +71,19 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         bool IsLate() => clock.Elapsed >= budget;
     }
 
-    public bool Passes(Plan plan) => Try(plan) is null;
+    /// <summary>Makes one series of runs with consecutive seeds.</summary>
+    public Failure? Sample(Plan first, uint runs, Func<bool> isLate) =>
+        Try(first, runs, isSample: true, isLate: isLate);
+
+    /// <summary>Makes one run, without recording its lines.</summary>
+    public Failure? Once(Plan plan, uint? mostSteps = null) =>
+        Try(plan, mostSteps: mostSteps, decider: DeciderOf(plan));
 
     /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
     public Failure Shrink(Failure failure)
     {
-        if (failure is not { Run: { } run, IsUncontrolled: false }) return failure;
-        if (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)) return failure;
+        if (failure is not { Run: { } run, IsUncontrolled: false, HasTooManySteps: false, Plan.IsExhaustive: false })
+            return failure;
 
         // A random run of a host switches a thousand times, which are too many to leave out one by one.
         var isFirst = Runs == 1;
@@ -119,16 +127,22 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
 
     /// <summary>Makes runs of an exhaustive search, until one fails or <paramref name="goesOn"/> returns false after
     /// one.</summary>
-    public Failure? Explore(Plan plan, Func<IDecider> decider, Func<Execution, bool> goesOn) =>
-        Try(plan, uint.MaxValue, decider: decider, goesOn: goesOn);
+    public Failure? Explore(Plan plan, Func<IDecider> decider, Func<Execution, bool> goesOn)
+    {
+        var sampled = _last;
+        var failure = Try(plan, uint.MaxValue, decider: decider, goesOn: goesOn);
+        _last = sampled;
+        return failure;
+    }
 
     /// <summary>Repeats a failed run to record its lines, which would slow the search down.</summary>
     public Failure WithReport(Failure failure) =>
         failure is { Run.Report: null, HasHung: false } && Replay(failure.Plan) is { } again
             && again.Kind == failure.Kind ? again : failure;
 
-    public Failure? Repeat(Plan plan) =>
-        Try(plan, mostLines: long.MaxValue, decider: plan.IsExhaustive ? () => new Replay(plan.Detours!) : null);
+    public Failure? Repeat(Plan plan) => Try(plan, mostLines: long.MaxValue, decider: DeciderOf(plan));
+
+    private static Func<IDecider>? DeciderOf(Plan plan) => plan.IsExhaustive ? () => new Replay(plan.Detours!) : null;
 
     /// <summary>Leaves out ever smaller groups of detours, and then lets one take the place of two.</summary>
     private static IEnumerable<Detour[]> Simpler(List<Detour> detours)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Coyote;
+using Microsoft.Coyote.SystematicTesting;
 using Reference.Coyote;
 using Reference.Coyote.Runs;
 
@@ -59,7 +60,9 @@ internal static class Program
             var (all, result) = Explore(program, new(runs, null, Trees: Trees.Unbounded));
             if (!result.IsComplete) return (false, null);
             HashSet<string> sampled = [];
-            CoyoteTest.Run(async () => sampled.Add(await program.RunAsync()), SampledRuns, StallsOf(program));
+            Func<Task> test = async () => sampled.Add(await program.RunAsync());
+            CoyoteTest.ThrowIfFailed(
+                new Search(StallsOf(program), settings => TestingEngine.Create(settings, test)).Sample(SampledRuns));
             return (true, Missing(sampled, all, "a sampled run")
                 ?? (program.IsLong ? null : Missing(await OnRealThreadsAsync(program), all, "a real run"))
                 ?? (isAlsoUnreduced ? DifferenceWithoutReduction(program, all) : null));

@@ -52,6 +52,10 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
     /// <summary>Whether the test has ended without a failure, or has come to a known state.</summary>
     public bool HasPassed { get; private set; }
 
+    /// <summary>Whether a thread stands between a callback and the rest of the call that has made it. That call may yet
+    /// turn out to wait for a work item of the callback.</summary>
+    public bool HasReturningCallback => _threads.Values.Any(thread => thread.ReturnsToCall);
+
     public Location LocationOf(object owner, int part = 0) =>
         new(_owners.TryGetValue(owner, out var number) ? number : _owners[owner] = KnownOwners, part);
 
@@ -147,9 +151,12 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
     }
 
     /// <summary>The end of the test waits for the other threads, since ending earlier would only hide their steps. A
-    /// thread that polls waits for everybody, or the run would never end.</summary>
+    /// thread that polls waits for everybody, or the run would never end. A sweep doesn't wait for timers that outlive
+    /// the test, because no sampled run does.</summary>
     private List<ExploredThread> WithoutThoseThatYield(List<ExploredThread> ready)
     {
+        if (run.IsSweep && ready.Exists(thread => thread.YieldsSince == ExploredThread.AtEndOfTest))
+            ready = ready.FindAll(thread => !IsClock(thread));
         var first = ready.Min(thread => thread.YieldsSince);
         HasCutLoop |= ready.Exists(thread => thread.YieldsSince > Math.Max(first, ExploredThread.AtEndOfTest));
         return ready.FindAll(thread => thread.YieldsSince == first);

@@ -39,11 +39,13 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     public Execution Execution => run;
 
     /// <summary>The place in the code that the thread has reached.</summary>
-    private int Site { get; set; }
+    public int Site { get; private set; }
 
     public bool HasStarted { get; private set; } = Internals.IdOf(operation) == 0;
 
     public bool IsAtPoint { get; private set; }
+
+    public bool ReturnsToCall => _isReturning && _calls is [_, ..];
 
     /// <summary>.NET's thread-safe types act as if each call were atomic, so Coyote's own switches in them add nothing.
     /// </summary>

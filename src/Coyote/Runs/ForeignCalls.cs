@@ -64,7 +64,7 @@ internal sealed class ForeignCalls
     /// <summary>Work for which no call waits, such as a test framework's, belongs to the real pool.</summary>
     public void PassOnOtherWork()
     {
-        if (_hasWorker || !HasWork()) return;
+        if (_hasWorker || !HasWork() || _run.Execution is { IsOver: false, HasReturningCallback: true }) return;
         foreach (var item in _ready) ThreadPool.UnsafeQueueUserWorkItem(LocalQueue.Execute, item, preferLocal: false);
         _ready.Clear();
     }

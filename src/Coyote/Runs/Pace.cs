@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Reference.Coyote.Runs;
 
 /// <summary>Decides when tasks <i>spin</i>, which would otherwise stop the clock for ever.</summary>
-internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
+internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins, int patience)
 {
     /// <summary>Efforts, roughly in proportion to what they cost the test.</summary>
     public const int OfStep = 1, OfOperation = 10, OfLongLoop = 50;
@@ -28,7 +28,8 @@ internal sealed class Pace(ImmutableSortedSet<TimeSpan> spins)
 
     /// <summary>Each further length gets less patience, or a few would use up the run's steps.</summary>
     public bool IsOutOfPatience(TimeSpan length) =>
-        _effort >= LaterPatience && (_effort >= FirstPatience / (Spins.Count + 1) || Spins.Contains(length));
+        _effort >= LaterPatience
+        && (_effort >= patience * FirstPatience / (Spins.Count + 1) || Spins.Contains(length));
 
     /// <summary>Whether a task that had to wait much longer for its turn could miss a timeout. A long loop
     /// counts only for a while, because the start of a host has some.</summary>

@@ -8,7 +8,7 @@ namespace Reference.Coyote.Runs;
 /// <summary>All that decides a run. Its text is the value of <c>COYOTE_REPLAY</c>.</summary>
 internal sealed partial record Plan(string Strategy, uint Seed)
 {
-    private const string All = "all";
+    private const string All = "all", One = "one";
     private const uint FirstSeries = 4, LongestSeries = 32;
 
     /// <summary>Runs with a higher seed also switch tasks at accesses to memory and collections. The others switch only
@@ -38,6 +38,10 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// </summary>
     public ImmutableSortedSet<TimeSpan> Spins { get; init; } = [];
 
+    /// <summary>How many times the usual work the clock waits before it takes that for a spin. It is in no name.
+    /// </summary>
+    public int Patience { get; init; } = 1;
+
     /// <summary>Whether the run has the long <see cref="Runs.Stalls"/> too.</summary>
     public bool IsSlow { get; init; }
 
@@ -60,10 +64,15 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>The runs of an exhaustive search, whose detours are their decisions.</summary>
     public static Plan Exhaustive { get; } = new(All, LastCoarseSeed + 1);
 
+    /// <summary>The same for the runs with up to one preemption that take turns with samples.</summary>
+    public static Plan Sweep { get; } = new(One, LastCoarseSeed + 1);
+
     /// <summary>The first of the runs that look for a known failure again, with few switches.</summary>
     public static Plan Simple { get; } = new(Race, 3 * LastCoarseSeed + 1);
 
-    public bool IsExhaustive => Strategy == All;
+    public bool IsExhaustive => Strategy is All or One;
+
+    public bool IsSweep => Strategy == One;
 
     public bool HasPriorities => Strategy is Pct or Pos or Race;
 
@@ -93,7 +102,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     {
         var parts = Name().Match(name).Groups;
         var dice = 0;
-        var (isExhaustive, seed) = (parts["strategy"].Value == All, Exhaustive.Seed);
+        var (isExhaustive, seed) = (parts["strategy"].Value is All or One, Exhaustive.Seed);
         if (!(isExhaustive || uint.TryParse(parts["seed"].Value, out seed))
             || (parts["dice"].Success && !int.TryParse(parts["dice"].Value, out dice)))
         {
@@ -119,7 +128,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         int[] Numbers(string part) => [.. parts[part].Captures.Select(it => int.Parse(it.Value))];
     }
 
-    public override string ToString() => (IsExhaustive ? All + (IsSlow ? ":slow" : "")
+    public override string ToString() => (IsExhaustive ? Strategy + (IsSlow ? ":slow" : "")
         : $"{Strategy}:{Seed}" + (SwitchesAtCalls && LooksForRaces ? ":calls" : "")
             + (HasPriorities && Detours is null ? $":of{Length}" + (Site == 0 ? "" : $":at{Site:x}") : "")
             + (Preemption is var (order, choice) && Detours is null ? $":cut{order}.{choice}" : "")
@@ -137,7 +146,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         + @"(:of(?<length>[0-9]{1,9})(\.(?<length>[0-9]{1,9})){2})?(:at(?<site>[0-9a-f]{1,8}))?"
         + @"(:cut(?<cut>[0-9]{1,9})\.(?<cut>[0-9]{1,9}))?"
         + "(:(?<time>clock|slow))?(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?"
-        + "|(?<strategy>all)(:(?<time>slow))?)"
+        + "|(?<strategy>all|one)(:(?<time>slow))?)"
         + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*(?<v2>:v2)?$")]
     private static partial Regex Name();
 }

@@ -30,7 +30,8 @@ internal sealed class Run
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
         if ((plan.HasClock || !plan.IsFirstEdition) && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
         {
-            Clock = new(runtime, Story, new(plan.Spins), new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
+            Clock = new(runtime, Story, new(plan.Spins, plan.Patience),
+                new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
         Faults = new(this);
@@ -90,6 +91,9 @@ internal sealed class Run
 
     /// <inheritdoc cref="Plan.IsFirstEdition"/>
     public bool IsFirstEdition => _plan.IsFirstEdition;
+
+    /// <summary>Whether the run is explored, but must judge as a sampled one does.</summary>
+    public bool IsSweep => _plan.IsSweep;
 
     public Clock? Clock { get; }
 

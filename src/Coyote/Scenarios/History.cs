@@ -1,5 +1,6 @@
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Scenarios;
 
@@ -15,9 +16,9 @@ internal sealed class History(Scenario scenario, object target, IReadOnlyList<Op
 
     public void Make(int index)
     {
-        var (call, begin) = (scenario.Calls[index], _time++);
+        var (call, begin) = (scenario.Calls[index], Tick());
         Outcomes[index] = operations[call.Operation].Apply(target, call.Numbers);
-        Times[index] = (begin, _time++);
+        Times[index] = (begin, Tick());
     }
 
     public void DisposeOfTarget()
@@ -44,5 +45,13 @@ internal sealed class History(Scenario scenario, object target, IReadOnlyList<Op
                    it.Third.Describe(names),
                },
         ];
+    }
+
+    /// <summary>The verdict depends on which calls overlap, so a sweep mustn't take their ends for independent.
+    /// </summary>
+    private int Tick()
+    {
+        if (ExploredThread.Current?.Execution is { } run) run.Touch(run.LocationOf(this), Use.Write);
+        return _time++;
     }
 }

@@ -18,6 +18,9 @@ internal sealed record Call(char Caller, int Operation, int[] Numbers)
 /// left, in this order. Its text is a part of <c>COYOTE_REPLAY</c>.</summary>
 internal sealed class Scenario(ImmutableArray<Call> calls)
 {
+    /// <summary>The most calls before the tasks, and after them, that a name can have.</summary>
+    public const int MostCallsOfTest = 9;
+
     private const int LargestNumber = 3, MostBefore = 4, MostAfter = 6;
 
     /// <summary>The task of each concurrent call. None has more than 30 sequential orders.</summary>

@@ -15,7 +15,9 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     /// <summary>A test that fails in so many schedules in a row is taken to fail in all.</summary>
     private const uint Probes = 20;
 
-    private const int LivelockFactor = 10;
+    private const uint StepsOfPatientRun = 1_000_000;
+
+    private const int LivelockFactor = 10, PlainRuns = 3;
 
     /// <summary>How long we wait outside Coyote for code that may never end.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -32,7 +34,7 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
     private readonly Stopwatch _clock = new();
     private readonly LostWorkers _workers = new(lifecycle.DisplayName);
     private (string Verdict, string Reason) _outcome = ("failed", "");
-    private bool _hasTasks;
+    private bool _hasTasks, _hasChoices;
     private int? _mostSteps;
     private Action? _probe;
 
@@ -67,7 +69,11 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         });
         try
         {
-            if (CoyoteTest.ReplayedPlan() is { } plan) Conclude(search.Replay(plan), "replayed");
+            if (CoyoteTest.ReplayedPlan() is { } plan)
+            {
+                CoyoteTest.ThrowIfFailed(search.Replay(plan), test: lifecycle.Name);
+                _outcome = ("replayed", "");
+            }
             else Explore(search);
         }
         finally
@@ -88,82 +94,108 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         _probe?.Invoke();
         lifecycle.RunOnce();
         _hasTasks |= Internals.NextIdOf(run.Runtime) > 1;
+        _hasChoices |= run.Strategy?.Length.Choices > 0;
         _mostSteps = Math.Max(_mostSteps ?? 0, run.Route.Steps);
+        ExploredThread.Current?.Finish(Task.CompletedTask);
     }
 
     private void Explore(Search search)
     {
         // The second sample begins with the same schedule again, which shows whether the test can be repeated.
-        var failure = search.Sample(1);
+        var (failure, mixed) = (search.Sample(1), new MixedSearch(search));
         if (failure is null && (_hasTasks || _workers.NeedSecondRun) && settings.Runs > 1)
-            failure = search.Sample((uint)settings.Runs - 1, Budget - _clock.Elapsed);
+            failure = mixed.Run((uint)settings.Runs - 1, Budget - _clock.Elapsed);
 
-        var isFirst = search.Runs == 1;
-        if (failure is null) Conclude(null, _hasTasks ? "explored" : "sequential");
+        if (failure is null && !_hasChoices) _outcome = ("sequential", "");
+        else if (failure is null && search.Runs > 2) _outcome = ("explored", mixed.Result);
+        else if (failure is null && settings.Runs <= 2) _outcome = ("not explored", "Runs allows only one order.");
+        else if (failure is null) GiveUp("It has passed in only one order before its time was up. Raise Seconds.");
         else if (failure.Bug.StartsWith($"Invoking '{nameof(CoyoteTest)}'", StringComparison.Ordinal))
         {
             RunPlainly();
             _outcome = ("excluded", $"It calls {nameof(CoyoteTest)} itself.");
         }
-        else if (settings.Strict) Fail();
-        else if (IsVerdictOfCoyote(failure)) Fail();
-        else if (IsUncontrolled(failure))
+        else Judge(failure, search, passes: search.Runs - 1);
+    }
+
+    /// <summary>Fails the test, unless it also fails without a preemption, and something else explains that.</summary>
+    /// <param name="passes">How many runs have come before the failure.</param>
+    private void Judge(Failure failure, Search search, int passes)
+    {
+        // A test that passes without Coyote doesn't disprove a race on a collection.
+        if (settings.Strict || failure.Bug.StartsWith("Race on", StringComparison.Ordinal)) Fail();
+        else if (IsUncontrolled(failure) && !failure.HasHung)
         {
-            var loss = failure.HasHung ? null : LostWorkerIn(search);
-            if (loss is null) RunPlainly();
-            GiveUp(loss ?? Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
+            var left = (uint)Math.Max(0, settings.Runs - search.Runs);
+            var others = new MixedSearch(search) { SkipsUncontrolled = true };
+            if (left > 0 && (passes > 0 || !FailsWithoutPreemption(failure, search))
+                && others.Run(left, Budget - _clock.Elapsed) is { } other && !IsUncontrolled(other))
+                Judge(other, search, passes);
+            else GiveUp(LostWorkerOrPlainRun(search) ?? Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
         }
+        else if (!FailsWithoutPreemption(failure, search) && !NeedsOnlyMoreSteps(failure, search)) Fail();
+        else if (failure.HasHung) RunPlainlyAndGiveUp(Remedy.WithoutSettings(Report.Tidy(failure.Bug)));
         else if (IsTooLong(failure))
-        {
-            RunPlainly();
-            GiveUp($"It works too long for one run, or for its own timeout. {Report.Tidy(failure.Bug)}");
-        }
+            RunPlainlyAndGiveUp(Because("It works too long for one run, or for its own timeout."));
         else if (failure is { Run.HasCollectedGarbage: true, Kind: not "Deadlock" })
+            RunPlainlyAndGiveUp(Because("It calls GC.Collect and fails, perhaps since a run keeps its objects alive."));
+        else if (passes > 1 || PassesSometimes(search))
         {
-            RunPlainly();
-            GiveUp("It calls GC.Collect and fails, perhaps because a run keeps its objects alive. "
-                + Report.Tidy(failure.Bug));
+            if (With(Probe.WaitForRealThreads, () => Recurs(failure, search))) Fail();
+            RunPlainlyAndGiveUp(Because(
+                "A run has failed, but none does if threads outside the run get time, so it may depend on those."));
         }
-        else if (search.Runs > 2 || PassesSometimes(search))
-        {
-            // A race in the first use of a static field can't recur, whereas a real thread would be late again.
-            if (With(Probe.WaitForRealThreads, () => Recurs(failure, search))
-                || (isFirst && search.Sample(Probes, Overtime) is null)) Fail();
-            RunPlainly();
-            GiveUp("A run has failed, but none does if threads outside the run get time, so it may depend on those. "
-                + Report.Tidy(failure.Bug));
-        }
-        else if (!isFirst)
-        {
-            GiveUp("It passes only once, so it depends on state that runs share, such as a static field or a fixture. "
-                + Report.Tidy(failure.Bug));
-        }
-        else if (LostWorkerIn(search) is { } lost) GiveUp($"{lost} {Report.Tidy(failure.Bug)}");
+        else if (passes > 0)
+            GiveUp(Because("It passes only once, so it depends on state that runs share, such as a static field."));
+        else if (LostWorkerIn(search) is { } lost) GiveUp(Because(lost));
         else if (!RunPlainly(mayHang: failure.Kind == "Deadlock")) Fail();
         else
         {
-            GiveUp("It fails in each schedule tried, but passes without Coyote, so it may depend on real threads or "
-                + $"real time. {Report.Tidy(failure.Bug)}");
+            GiveUp(Because("It fails in each schedule tried, even without a preemption, but passes without Coyote. So "
+                + "it may depend on real threads or real time."));
         }
 
+        string Because(string reason) => $"{reason} {Report.Tidy(failure.Bug)}";
+
         void Fail() => CoyoteTest.ThrowIfFailed(search.WithReport(search.Shrink(failure)),
-            isFirst || failure.IsUncontrolled || search.Sample(1) is null ? ""
-                : ". The first run has passed but now fails too, so check the state that runs share", lifecycle.Name);
+            failure.Run?.HasCollectedGarbage == true ? ". It calls GC.Collect, but a run may keep its objects alive"
+            : passes == 0 || failure.IsUncontrolled || search.Sample(1) is null ? ""
+            : ". The first run has passed but now fails too, so check the state that runs share", lifecycle.Name);
     }
 
     private static bool IsUncontrolled(Failure failure) =>
         failure.IsUncontrolled || failure.Bug.StartsWith("Executing thread", StringComparison.Ordinal);
 
+    /// <summary>A task that spins until it is preempted never ends in that order, which says nothing about another
+    /// failure. A test that depends on real threads can pass by luck, so it gets several tries.</summary>
+    private bool FailsWithoutPreemption(Failure failure, Search search)
+    {
+        // Like a random run, and unlike its plain order, a sweep keeps the objects alive that it has seen.
+        var plan = (failure.Run?.HasCollectedGarbage == true ? Plan.Sweep : failure.Plan) with { Detours = [] };
+        var plain = Enumerable.Range(0, PlainRuns).Select(_ => search.Once(plan)).OfType<Failure>().FirstOrDefault();
+        return plain is not null && (IsTooLong(failure) || !IsTooLong(plain));
+    }
+
+    /// <summary>Whether only our own limits have failed the run, and not the test.</summary>
+    private bool NeedsOnlyMoreSteps(Failure failure, Search search) => IsTooLong(failure)
+        && search.Once(failure.Plan with { Patience = LivelockFactor, Spins = [] }, StepsOfPatientRun) is null;
+
     /// <summary>The limit of steps shows a livelock only if other runs have needed far fewer. The same goes for a
     /// timeout that has expired because the clock took long work for a spin.</summary>
     private bool IsTooLong(Failure failure) => failure.Bug.StartsWith(Probe.TooLong, StringComparison.Ordinal)
         || (!(_mostSteps * LivelockFactor < failure.Run?.Route.Steps)
-            && (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
-                || failure.Run?.Clock?.Pace.Spins.Max >= ShortestTimeout));
+            && (failure.HasTooManySteps || failure.Run?.Clock?.Pace.Spins.Max >= ShortestTimeout));
 
     /// <summary>Static caches can make a replay differ, so another failed run counts too.</summary>
     private bool Recurs(Failure failure, Search search) =>
-        (search.Repeat(failure.Plan) ?? search.Sample((uint)search.Runs, Budget)) is { } next && !IsUncontrolled(next);
+        (search.Once(failure.Plan) ?? search.Sample((uint)search.Runs, Budget)) is { } next && !IsUncontrolled(next);
+
+    private string? LostWorkerOrPlainRun(Search search)
+    {
+        var loss = LostWorkerIn(search);
+        if (loss is null) RunPlainly();
+        return loss;
+    }
 
     /// <summary>Describes a lost worker whose class the test uses. Without it, the test may hang anywhere.</summary>
     private string? LostWorkerIn(Search search)
@@ -190,20 +222,15 @@ internal sealed class MarkedTest(UnderCoyoteAttribute settings, Harness harness,
         return result;
     }
 
-    /// <summary>A test that passes without Coyote doesn't disprove a race on a collection.</summary>
-    private static bool IsVerdictOfCoyote(Failure failure) =>
-        failure.Bug.StartsWith("Race on", StringComparison.Ordinal);
-
     private bool PassesSometimes(Search search) => Plan.SeriesOf(Probes)
         .SelectMany(series => Enumerable.Range(0, (int)series.Runs)
             .Select(index => series.First with { Seed = series.First.Seed + (uint)index }))
-        .Prepend(Plan.SeriesOf(1).First().First with { Detours = [] })
-        .TakeWhile((_, tried) => tried == 0 || _clock.Elapsed < Budget + Overtime).Any(search.Passes);
+        .TakeWhile(_ => _clock.Elapsed < Budget + Overtime).Any(plan => search.Once(plan) is null);
 
-    private void Conclude(Failure? failure, string verdict)
+    private void RunPlainlyAndGiveUp(string reason)
     {
-        CoyoteTest.ThrowIfFailed(failure, test: lifecycle.Name);
-        _outcome = (verdict, "");
+        RunPlainly();
+        GiveUp(reason);
     }
 
     private void GiveUp(string reason, bool skips = true)

@@ -1,13 +1,21 @@
 using System.Text.RegularExpressions;
+using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Suites;
 
-/// <summary>The file in the output folder that says what Coyote has done with each marked test of this process.
-/// </summary>
+/// <summary>The file in the output folder that says what Coyote has done with each test of this process.</summary>
 internal static class Summary
 {
     private static readonly Lock Writing = new();
     private static bool _hasBegun;
+
+    /// <summary>Reports a call of <see cref="CoyoteTest"/> that has passed, also in the test's output.</summary>
+    public static void Tell(int runs, TimeSpan time, string result)
+    {
+        var test = Callers.Test();
+        Add(runs > 1 ? "explored" : "not explored", runs, time, test, runs > 1 ? result : "It has only one run.");
+        Console.WriteLine($"Coyote has run {test} in {runs} {(runs == 1 ? "schedule" : "schedules")}. {result}");
+    }
 
     public static void Add(string verdict, int runs, TimeSpan time, string test, string reason)
     {

@@ -20,6 +20,17 @@ public class Linearizable
         Failure(() => new Bank.Account(), new() { { it => it.DepositInTwoSteps(), "deposit" }, it => it.Balance }));
 
     [Fact]
+    public void The_smallest_scenarios_let_a_conditional_Remove_race_a_Put_of_another_value() => Assert.Matches(
+        @"results:\n  the test .*Put\(1, .\).*\n(  task .*\n){2}  the test .*Get\(1\)",
+        Failure(() => new CellMap(), new()
+        {
+            (map, key, value) => map.Put(key, value),
+            (map, key, value) => map.Remove(key, value),
+            (map, key) => map.Get(key),
+            map => map.Count,
+        }, runs: 50));
+
+    [Fact]
     public void An_async_operation_lasts_until_its_task_completes() => Assert.Equal(2, Regex.Count(
         Failure(() => new int[1], new() { async count => count[0] += await Task.Run(() => 1) }), "returns 1\n"));
 
@@ -108,6 +119,20 @@ public class Linearizable
         private string _text = "";
 
         public string Add(string line) => _text += line;
+    }
+
+    private sealed class CellMap
+    {
+        private readonly ConcurrentDictionary<int, int[]> _cells = [];
+
+        public int Count => _cells.Count;
+
+        public int? Get(int key) => _cells.TryGetValue(key, out var cell) ? cell[0] : null;
+
+        public void Put(int key, int value) => _cells.GetOrAdd(key, [value])[0] = value;
+
+        public bool Remove(int key, int value) =>
+            _cells.TryGetValue(key, out var cell) && cell[0] == value && _cells.TryRemove(new(key, cell));
     }
 
     private sealed class Cache

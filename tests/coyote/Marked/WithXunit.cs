@@ -64,7 +64,7 @@ public class WithXunit
     [Fact, UnderCoyote(Strict = true)]
     public void Failed_if_Strict_and_uncontrolled() => Counter.UsePlinq();
 
-    [Fact, UnderCoyote(Runs = int.MaxValue, Seconds = 0.1)]
+    [Fact, UnderCoyote(Runs = int.MaxValue, Seconds = 3)]
     public async Task Explored_until_the_time_is_up() => Assert.Equal(2, await _counter.AddTwo());
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class PackageTests : IDisposable
         Assert.All(rows,
             row => Assert.Contains($".{row[0].Replace(' ', '_')}_", row[3], StringComparison.OrdinalIgnoreCase));
         var failed = rows.Count(row => row[0] == "failed");
-        var totals = $"Failed: +{failed}, .* Skipped: +{(xunit3 ? 5 : 7)}, Total: +{rows.Count},";
+        var totals = $"Failed: +{failed}, .* Skipped: +{(xunit3 ? 6 : 7)}, Total: +{rows.Count},";
         Assert.True(Regex.IsMatch(output, totals), output);
         Assert.True(xunit3 || File.Exists(Path.Combine(marked, "bin/Debug/net10.0/exited")), "ProcessExit has hung");
 

@@ -1,0 +1,54 @@
+using System.Diagnostics;
+using Reference.Coyote.Exhaustive;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote;
+
+/// <summary>Divides the runs of a test between random samples, which can find a deep bug, and a <see cref="Sweep"/>,
+/// which can't miss a shallow one. They take turns in a fixed order, so more runs never find a bug later.</summary>
+internal sealed class MixedSearch(Search search)
+{
+    private readonly Sweep _sweep = new();
+
+    /// <summary>Says what the runs so far have shown, if all have passed.</summary>
+    public string Result => _sweep.Result;
+
+    /// <summary>Whether the search goes on after a run with a call that Coyote can't control.</summary>
+    public bool SkipsUncontrolled { get; init; }
+
+    /// <summary>Whether all schedules with up to one preemption have passed.</summary>
+    public bool HasSwept => _sweep.Preemptions == 1;
+
+    /// <param name="budget">No run but the first begins after this time.</param>
+    public Failure? Run(uint runs, TimeSpan? budget = null)
+    {
+        var (clock, end) = (Stopwatch.StartNew(), search.Runs + (long)runs);
+        foreach (var (index, (first, length)) in Plan.SeriesOf(runs).Index())
+        {
+            if (Counted(search.Sample(first, Left(length), IsLate)) is { } failure) return failure;
+
+            // The first two series fill static caches, after which a run repeats its steps.
+            if (index > 0 && !IsLate() && Sweep(Left(length), IsLate) is { } swept) return swept;
+            if (search.Runs == end || IsLate()) break;
+        }
+        return null;
+
+        uint Left(uint wanted) => (uint)Math.Min(wanted, end - search.Runs);
+
+        bool IsLate() => clock.Elapsed >= budget;
+    }
+
+    /// <summary>Makes only runs of the sweep, and fewer if it ends.</summary>
+    public Failure? Sweep(uint runs, Func<bool>? isLate = null)
+    {
+        if (runs == 0 || _sweep.IsOver) return null;
+        var failure = search.Explore(Plan.Sweep, () => _sweep,
+            run => _sweep.PrepareNext(run) && --runs > 0 && isLate?.Invoke() != true);
+        if (failure is { HasTooManySteps: true, Run: { } run } && !_sweep.IsLivelock(run.Route.Steps)) return null;
+        if (failure is not null && Counted(failure) is null) _sweep.Skip();
+        return Counted(failure);
+    }
+
+    private Failure? Counted(Failure? failure) =>
+        SkipsUncontrolled && failure is { IsUncontrolled: true, HasHung: false } ? null : failure;
+}

@@ -1,0 +1,93 @@
+namespace Cases;
+
+public class OnePreemption
+{
+    [Fact]
+    public void Run_finds_a_lock_that_is_handed_to_a_cancelled_waiter() => Fails("Deadlock", async () =>
+    {
+        var gate = new AsyncLock();
+        using var cancel = new CancellationTokenSource();
+        await Task.WhenAll(Task.Run(() => Pass(default)), Task.Run(() => Pass(cancel.Token)), Task.Run(cancel.Cancel));
+        await Pass(default);
+
+        async Task Pass(CancellationToken token)
+        {
+            try
+            {
+                await gate.Enter(token);
+            }
+            catch (OperationCanceledException)
+            {
+                return;
+            }
+            await Task.Yield();
+            gate.Leave();
+        }
+    });
+
+    [Theory, InlineData(3), InlineData(77), InlineData(148)]
+    public void Run_preempts_each_round_of_a_loop(int round) => Fails("seen", async () =>
+    {
+        var current = 0;
+        await Task.WhenAll(Task.Run(Count), Task.Run(() => Assert.False(current == round, "seen")));
+
+        void Count()
+        {
+            for (var next = 0; next < 150; next++) current = next;
+        }
+    });
+
+    [Fact]
+    public void Run_reports_the_preemptions_that_it_has_completed()
+    {
+        Assert.Contains("every schedule with up to 1 preemption", Summary(runs: 200));
+        Assert.DoesNotContain("every schedule with up to 1", Summary(runs: 10));
+
+        static string Summary(int runs)
+        {
+            CoyoteTest.Run(() =>
+            {
+                var count = 0;
+                return Twice(() => Interlocked.Add(ref count, Interlocked.Increment(ref count)));
+            }, runs);
+            return File.ReadLines(Path.Join(AppContext.BaseDirectory, "coyote-results.tsv"))
+                .Last(row => row.Contains(nameof(Run_reports_the_preemptions_that_it_has_completed)));
+        }
+    }
+
+    private sealed class AsyncLock
+    {
+        private readonly Queue<TaskCompletionSource> _waiters = [];
+        private bool _isHeld;
+
+        public Task Enter(CancellationToken token)
+        {
+            var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            lock (_waiters)
+            {
+                if (!_isHeld)
+                {
+                    _isHeld = true;
+                    return Task.CompletedTask;
+                }
+                _waiters.Enqueue(waiter);
+            }
+            token.Register(() => waiter.TrySetCanceled(token));
+            return waiter.Task;
+        }
+
+        public void Leave()
+        {
+            lock (_waiters)
+            {
+                while (_waiters.TryDequeue(out var next))
+                {
+                    if (next.Task.IsCompleted) continue;
+                    next.TrySetResult();
+                    return;
+                }
+                _isHeld = false;
+            }
+        }
+    }
+}

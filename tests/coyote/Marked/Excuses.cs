@@ -1,0 +1,51 @@
+using Xunit;
+
+namespace Marked;
+
+/// <summary>A failure that depends on the schedule fails the test, whatever else might explain it.</summary>
+public class Excuses
+{
+    [Fact]
+    public async Task Failed_by_a_race_that_it_repeats()
+    {
+        for (var round = 0; round < 500; round++) Assert.Equal(2, await new Counter(0).AddTwoInARace());
+    }
+
+    [Fact]
+    public void Failed_by_a_repeated_race_of_threads_that_spin_until_both_have_started()
+    {
+        for (var round = 0; round < 500; round++)
+        {
+            var (started, count) = (0, 0);
+            Thread[] threads = [new(Add), new(Add)];
+            Array.ForEach(threads, thread => thread.Start());
+            Array.ForEach(threads, thread => thread.Join());
+            Assert.Equal(2, count);
+
+            void Add()
+            {
+                for (Interlocked.Increment(ref started); Volatile.Read(ref started) < 2;) continue;
+                count++;
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Failed_by_a_race_although_it_collects_garbage()
+    {
+        GC.Collect(0);
+        for (var round = 0; round < 10; round++) Assert.Equal(2, await new Counter(0).AddTwoInARace());
+    }
+
+    [Fact, UnderCoyote(Seconds = 600)]
+    public async Task Failed_by_a_race_although_other_schedules_are_uncontrolled()
+    {
+        var (first, second) = (new Counter(0), new Counter(0));
+        if (await first.AddTwoInARace() != 2) Counter.UsePlinq();
+        Assert.False(await second.AddTwoInARace() == 1 && await second.AddTwoInARace() == 2);
+    }
+
+    [Fact, UnderCoyote(Seconds = 1e-6)]
+    public async Task Not_explored_if_the_time_is_up_after_one_order() =>
+        Assert.Equal(2, await new Counter(0).AddTwo());
+}
