@@ -52,8 +52,8 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     /// </summary>
     public static Wanted Enable(Configuration configuration, bool looksForRaces)
     {
-        var wanted = new Wanted(
-            looksForRaces && ChecksMemory(configuration), looksForRaces && ChecksCollections(configuration));
+        var wanted = new Wanted(looksForRaces && Internals.ChecksMemory(configuration),
+            looksForRaces && Internals.ChecksCollections(configuration));
         Configured.Add(configuration, wanted);
         if (looksForRaces) configuration.WithMemoryAccessRaceCheckingEnabled(false);
         return wanted;
@@ -112,10 +112,4 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
         _isThreadKnown = true;
         return _ofThread;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsMemoryAccessRaceCheckingEnabled")]
-    private static extern ref bool ChecksMemory(Configuration configuration);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsCollectionAccessRaceCheckingEnabled")]
-    private static extern ref bool ChecksCollections(Configuration configuration);
 }

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Races;
 
@@ -12,9 +13,6 @@ internal static class UnsafeCollections
 {
     private const BindingFlags Own =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-
-    /// <summary>The fields in which views, read-only wrappers and queries keep their collection.</summary>
-    private static readonly string[] SourceFields = ["_source", "_dictionary", "m_dictionary", "_dict", "_set", "list"];
 
     private static readonly ConcurrentDictionary<Type, (bool IsUnsafe, FieldInfo? Source)> Known = new();
 
@@ -51,7 +49,7 @@ internal static class UnsafeCollections
 
     private static FieldInfo? SourceOf(Type type) => type.IsAssignableTo(typeof(IEnumerable))
         && type.Namespace is "System.Linq" or "System.Collections.Generic" or "System.Collections.ObjectModel"
-            ? type.GetFields(Own).FirstOrDefault(field => SourceFields.Contains(field.Name))
+            ? type.GetFields(Own).FirstOrDefault(field => DotNetInternals.SourcesOfViews.Contains(field.Name))
                 ?? SourceOf(type.BaseType!)
             : null;
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
-using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
+using static Reference.Coyote.Runs.Internals;
 using CoyoteTasks = Microsoft.Coyote.Rewriting.Types.Threading.Tasks;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Runtime.CompilerServices;
 
@@ -10,9 +11,6 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(Task))]
 internal static class Awaitables
 {
-    private const UnsafeAccessorKind Field = UnsafeAccessorKind.Field;
-    private const string OnContext = "_continueOnCapturedContext";
-
     public static Theirs.ConfiguredTaskAwaitable ConfigureAwait(this Task self, bool keepsContext) =>
         Leaves(keepsContext)
             ? ConfigureAwait(self, ConfigureAwaitOptions.None)
@@ -26,14 +24,17 @@ internal static class Awaitables
     public static Theirs.ConfiguredValueTaskAwaitable ConfigureAwait(this ref ValueTask self, bool keepsContext)
     {
         var awaitable = CoyoteTasks.ValueTask.ConfigureAwait(ref self, keepsContext);
-        return Leaves(keepsContext) ? With(awaitable, self.ConfigureAwait(false).GetAwaiter()) : awaitable;
+        if (Leaves(keepsContext)) RealOf(ref AwaiterOf(ref awaitable)) = self.ConfigureAwait(false).GetAwaiter();
+        return awaitable;
     }
 
     public static Theirs.ConfiguredValueTaskAwaitable<T> ConfigureAwait<T>(
         this ref ValueTask<T> self, bool keepsContext)
     {
         var awaitable = CoyoteTasks.ValueTask<T>.ConfigureAwait(ref self, keepsContext);
-        return Leaves(keepsContext) ? With(awaitable, self.ConfigureAwait(false).GetAwaiter()) : awaitable;
+        if (Leaves(keepsContext))
+            Awaiters<T>.RealOf(ref Awaiters<T>.AwaiterOf(ref awaitable)) = self.ConfigureAwait(false).GetAwaiter();
+        return awaitable;
     }
 
     public static Theirs.ConfiguredTaskAwaitable ConfigureAwait(this Task self, ConfigureAwaitOptions options)
@@ -50,24 +51,24 @@ internal static class Awaitables
     public static Theirs.ConfiguredTaskAwaitable<T> ConfigureAwait<T>(this Task<T> self, ConfigureAwaitOptions options)
     {
         var awaitable = CoyoteTasks.Task<T>.ConfigureAwait(self, true);
-        ref var awaiter = ref Fields<T>.AwaiterOf(ref awaitable);
-        Fields<T>.RealOf(ref awaiter) = self.ConfigureAwait(OnCoyotesContext(options)).GetAwaiter();
-        if (options.HasFlag(ConfigureAwaitOptions.ForceYielding)) Fields<T>.TaskOf(ref awaiter) = null;
+        ref var awaiter = ref Awaiters<T>.AwaiterOf(ref awaitable);
+        Awaiters<T>.RealOf(ref awaiter) = self.ConfigureAwait(OnCoyotesContext(options)).GetAwaiter();
+        if (options.HasFlag(ConfigureAwaitOptions.ForceYielding)) Awaiters<T>.TaskOf(ref awaiter) = null;
         return awaitable;
     }
 
     public static Theirs.ConfiguredValueTaskAwaitable<bool> MoveNextAsync<T>(
         this ref ConfiguredCancelableAsyncEnumerable<T>.Enumerator self)
     {
-        var enumerator = Fields<T>.SourceOf(ref self);
+        var enumerator = Generic<T>.SourceOf(ref self);
         var moved = enumerator.MoveNextAsync();
         Control.CheckValueTask(moved, "System.Collections.Generic.IAsyncEnumerator.MoveNextAsync");
-        return ConfigureAwait(ref moved, Fields<T>.KeepsContext(ref self));
+        return ConfigureAwait(ref moved, Generic<T>.KeepsContext(ref self));
     }
 
     public static Theirs.ConfiguredValueTaskAwaitable DisposeAsync<T>(
         this ref ConfiguredCancelableAsyncEnumerable<T>.Enumerator self) =>
-        Dispose(Fields<T>.SourceOf(ref self), Fields<T>.KeepsContext(ref self));
+        Dispose(Generic<T>.SourceOf(ref self), Generic<T>.KeepsContext(ref self));
 
     public static Theirs.ConfiguredValueTaskAwaitable DisposeAsync(this ref ConfiguredAsyncDisposable self) =>
         Dispose(SourceOf(ref self), KeepsContext(ref self));
@@ -82,51 +83,6 @@ internal static class Awaitables
     /// <summary>Coyote's awaitables always keep the context, which is right only for its own.</summary>
     private static bool Leaves(bool keepsContext) => !keepsContext && Contexts.IsCustom;
 
-    private static T With<T>(T awaitable, object realAwaiter) where T : struct
-    {
-        object outer = awaitable, inner = Internals.Member(outer, "Awaiter")!;
-        inner.GetType().GetField("Awaiter", Internals.Any)!.SetValue(inner, realAwaiter);
-        typeof(T).GetField("Awaiter", Internals.Any)!.SetValue(outer, inner);
-        return (T)outer;
-    }
-
     private static ConfigureAwaitOptions OnCoyotesContext(ConfigureAwaitOptions options) =>
         Control.IsOn && !Contexts.IsCustom ? options | ConfigureAwaitOptions.ContinueOnCapturedContext : options;
-
-    [UnsafeAccessor(Field, Name = "Awaiter")]
-    private static extern ref Theirs.ConfiguredTaskAwaitable.ConfiguredTaskAwaiter AwaiterOf(
-        ref Theirs.ConfiguredTaskAwaitable awaitable);
-
-    [UnsafeAccessor(Field, Name = "Awaiter")]
-    private static extern ref ConfiguredTaskAwaitable.ConfiguredTaskAwaiter RealOf(
-        ref Theirs.ConfiguredTaskAwaitable.ConfiguredTaskAwaiter awaiter);
-
-    [UnsafeAccessor(Field, Name = "AwaitedTask")]
-    private static extern ref Task? TaskOf(ref Theirs.ConfiguredTaskAwaitable.ConfiguredTaskAwaiter awaiter);
-
-    [UnsafeAccessor(Field, Name = "_source")]
-    private static extern ref IAsyncDisposable SourceOf(ref ConfiguredAsyncDisposable disposable);
-
-    [UnsafeAccessor(Field, Name = OnContext)]
-    private static extern ref bool KeepsContext(ref ConfiguredAsyncDisposable disposable);
-
-    private static class Fields<T>
-    {
-        [UnsafeAccessor(Field, Name = "Awaiter")]
-        public static extern ref Theirs.ConfiguredTaskAwaitable<T>.ConfiguredTaskAwaiter AwaiterOf(
-            ref Theirs.ConfiguredTaskAwaitable<T> awaitable);
-
-        [UnsafeAccessor(Field, Name = "Awaiter")]
-        public static extern ref ConfiguredTaskAwaitable<T>.ConfiguredTaskAwaiter RealOf(
-            ref Theirs.ConfiguredTaskAwaitable<T>.ConfiguredTaskAwaiter awaiter);
-
-        [UnsafeAccessor(Field, Name = "AwaitedTask")]
-        public static extern ref Task<T>? TaskOf(ref Theirs.ConfiguredTaskAwaitable<T>.ConfiguredTaskAwaiter awaiter);
-
-        [UnsafeAccessor(Field, Name = "_enumerator")]
-        public static extern ref IAsyncEnumerator<T> SourceOf(ref ConfiguredCancelableAsyncEnumerable<T>.Enumerator of);
-
-        [UnsafeAccessor(Field, Name = OnContext)]
-        public static extern ref bool KeepsContext(ref ConfiguredCancelableAsyncEnumerable<T>.Enumerator of);
-    }
 }

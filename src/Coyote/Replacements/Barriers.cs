@@ -1,7 +1,7 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Runs.Deadline;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -27,8 +27,7 @@ internal static class Barriers
     {
         if (!Control.Controls("System.Threading.Barrier.SignalAndWait")) return self.SignalAndWait(timeout, token);
         if (Control.SwitchesAtLocks) Operation.ScheduleNext();
-        if (self.ParticipantsRemaining <= 1 || timeout < -1 || token.IsCancellationRequested
-            || Internals.Member(self, "_disposed") is true
+        if (self.ParticipantsRemaining <= 1 || timeout < -1 || token.IsCancellationRequested || IsDisposed(self)
             || ActionCallerOf(self) == Environment.CurrentManagedThreadId)
             return self.SignalAndWait(timeout, token);
 
@@ -45,7 +44,7 @@ internal static class Barriers
             token.ThrowIfCancellationRequested();
             return false;
         }
-        if (Internals.Member(self, "_exception") is Exception error) throw new BarrierPostPhaseException(error);
+        if (ErrorOf(self) is { } error) throw new BarrierPostPhaseException(error);
         return true;
 
         bool Leave()
@@ -55,10 +54,4 @@ internal static class Barriers
             return true;
         }
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_currentTotalCount")]
-    private static extern ref int CountsOf(Barrier barrier);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_actionCallerID")]
-    private static extern ref int ActionCallerOf(Barrier barrier);
 }

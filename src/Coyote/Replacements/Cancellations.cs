@@ -1,6 +1,5 @@
-using System.Reflection;
-using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 using static Reference.Coyote.Runs.Internals;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 using Source = System.Threading.CancellationTokenSource;
@@ -11,9 +10,6 @@ namespace Reference.Coyote.Replacements;
 internal static class Cancellations
 {
     private const string Name = "System.Threading.CancellationTokenSource";
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
-    private static readonly FieldInfo TimerField = typeof(Source).GetField("_timer", Private)!;
 
     public static Source New(int delay) => New(TimeSpan.FromMilliseconds(delay));
 
@@ -39,11 +35,11 @@ internal static class Cancellations
     /// <summary>The original makes a real timer only if the source has none.</summary>
     public static void CancelAfter(this Source self, TimeSpan delay)
     {
-        var timer = TimerField.GetValue(self);
-        if (timer is VirtualTimer old && old.Clock != Clock.Current) TimerField.SetValue(self, timer = null);
+        var timer = TimerOf(self);
+        if (timer is VirtualTimer old && old.Clock != Clock.Current) TimerOf(self) = timer = null;
         if (timer is null && Clock.Use() is { } clock)
             using (ExecutionContext.SuppressFlow())
-                TimerField.SetValue(self, new VirtualTimer(clock, () => NotifyCancellation(self, false)));
+                TimerOf(self) = new VirtualTimer(clock, () => NotifyCancellation(self, false));
         else if (timer is null || timer.GetType().Assembly == typeof(Source).Assembly)
             Control.ReportConcurrency($"{Name}.CancelAfter");
         self.CancelAfter(delay);
@@ -52,10 +48,10 @@ internal static class Cancellations
     /// <summary>The original refuses if the timer isn't the system's.</summary>
     public static bool TryReset(this Source self)
     {
-        if (TimerField.GetValue(self) is VirtualTimer { HasExpired: false } timer)
+        if (TimerOf(self) is VirtualTimer { HasExpired: false } timer)
         {
             timer.Dispose();
-            TimerField.SetValue(self, null);
+            TimerOf(self) = null;
         }
         return self.TryReset();
     }
@@ -66,9 +62,8 @@ internal static class Cancellations
         if (!Control.IsOn) return self.CancelAsync();
         if (Run.Current is { IsFirstEdition: false })
         {
-            if (Member(self, "_disposed") is true) return self.CancelAsync();
-            var hasCallbacks = TransitionToCancellationRequested(self)
-                && Member(self, "_registrations") is { } all && Member(all, "Callbacks") is not null;
+            if (IsDisposed(self)) return self.CancelAsync();
+            var hasCallbacks = TransitionToCancellationRequested(self) && CallbacksOf(self) is not null;
             return hasCallbacks ? CoyoteTask.Run(() => ExecuteCallbackHandlers(self, false)) : Task.CompletedTask;
         }
         try
@@ -137,24 +132,23 @@ internal static class Cancellations
     /// <summary>Stops the real timer that code which isn't rewritten has set.</summary>
     internal static void DropTimer(Source self)
     {
-        (TimerField.GetValue(self) as ITimer)?.Dispose();
-        TimerField.SetValue(self, null);
+        TimerOf(self)?.Dispose();
+        TimerOf(self) = null;
     }
 
     /// <summary>Returns what to wait for, if another thread may be running the callback.</summary>
     private static Func<bool>? EndOfCallback(CancellationTokenRegistration self)
     {
         if (!self.Token.IsCancellationRequested || self.Unregister()) return null;
-        var (id, all) = (Member(self, "_id")!, Member(Member(self, "_node")!, "Registrations")!);
-        return Environment.CurrentManagedThreadId.Equals(Member(all, "ThreadIDExecutingCallbacks"))
+        return CancellingThreadOf(self) == Environment.CurrentManagedThreadId
             ? null
-            : () => !id.Equals(Member(all, "ExecutingCallbackId"));
+            : () => RunningCallbackOf(self) != CallbackOf(ref self);
     }
 
     private static Source Linked(Source linked, ReadOnlySpan<CancellationToken> tokens)
     {
         foreach (var token in tokens)
-            Control.Registered(() => !linked.IsCancellationRequested && Member(linked, "_disposed") is false, token);
+            Control.Registered(() => !linked.IsCancellationRequested && !IsDisposed(linked), token);
         return linked;
     }
 
@@ -163,17 +157,7 @@ internal static class Cancellations
     {
         CancellationTokenRegistration one => [one],
         CancellationTokenRegistration[] many => many,
-        Source when value.GetType().DeclaringType == typeof(Source) =>
-            [.. value.GetType().GetFields(Private).SelectMany(field => RegistrationsIn(field.GetValue(value)))],
+        Source => [.. LinksOf(value).SelectMany(RegistrationsIn)],
         _ => [],
     };
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern bool TransitionToCancellationRequested(Source source);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern void ExecuteCallbackHandlers(Source source, bool throwOnFirstException);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern void NotifyCancellation(Source source, bool throwOnFirstException);
 }

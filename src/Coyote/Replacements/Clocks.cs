@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -149,7 +150,4 @@ internal static class Stopwatches
         };
         return origins;
     });
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_elapsed")]
-    private static extern ref long ElapsedOf(Stopwatch watch);
 }

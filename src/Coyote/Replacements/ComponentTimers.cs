@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using static Reference.Coyote.Runs.DotNetInternals;
 using Component = System.Timers.Timer;
 
 namespace Reference.Coyote.Replacements;
@@ -57,16 +57,4 @@ internal static class ComponentTimers
         if (Timers.Adopt(timer, () => MyTimerCallback(self, cookie)) || restarts)
             Timers.Change(timer, due, self.AutoReset ? due : Timeout.Infinite);
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_interval")]
-    private static extern ref double IntervalOf(Component timer);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_timer")]
-    private static extern ref Timer? TimerOf(Component timer);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_cookie")]
-    private static extern ref object? CookieOf(Component timer);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern void MyTimerCallback(Component timer, object? cookie);
 }

@@ -53,7 +53,7 @@ internal static class Contexts
         context?.GetType().Assembly == Internals.OperationType.Assembly;
 
     private static SynchronizationContext Of(Run run) =>
-        (SynchronizationContext)Internals.Member(run.Runtime, "SyncContext")!;
+        Internals.ContextOf(run.Runtime);
 
     private sealed class OfScheduler(TaskScheduler scheduler) : SynchronizationContext
     {

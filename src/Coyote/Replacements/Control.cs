@@ -1,9 +1,9 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -17,7 +17,7 @@ internal static class Control
     /// </summary>
     public static Run? FullRun => Run.Current is { IsFirstEdition: false } run && Clock.Use() is not null ? run : null;
 
-    public static bool SwitchesAtLocks => SwitchesAtLocksIn(Internals.ConfigurationOf(RuntimeProvider.Current));
+    public static bool SwitchesAtLocks => Internals.ChecksLocks(Internals.ConfigurationOf(RuntimeProvider.Current));
 
     [field: ThreadStatic]
     public static bool ForbidsInlining { get; private set; }
@@ -134,7 +134,7 @@ internal static class Control
     {
         if (!token.CanBeCanceled) return;
         if (ExploredThread.Current?.Execution is { } run)
-            run.Touch(run.LocationOf(Internals.Member(token, "_source")!, part: 1), Steps.Use.Write);
+            run.Touch(run.LocationOf(SourceOf(ref token), part: 1), Steps.Use.Write);
         else if (Run.Current is not { IsFirstEdition: false } || Accesses.OfThread is not { SwitchesAtCalls: true })
             return;
 
@@ -192,10 +192,4 @@ internal static class Control
             return true;
         }
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_stateFlags")]
-    private static extern ref int FlagsOf(Task task);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsLockAccessRaceCheckingEnabled")]
-    private static extern ref bool SwitchesAtLocksIn(Configuration configuration);
 }

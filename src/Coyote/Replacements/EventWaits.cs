@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
@@ -15,9 +14,6 @@ namespace Reference.Coyote.Replacements;
 internal static class EventWaits
 {
     private static readonly ConditionalWeakTable<WaitHandle, StrongBox<CancellationToken>> Tokens = [];
-
-    private static readonly MethodInfo TryFind = typeof(Theirs).GetNestedType("Resource", BindingFlags.NonPublic)!
-        .GetMethod(nameof(TryFind), BindingFlags.Static | BindingFlags.NonPublic)!;
 
     public static WaitHandle get_WaitHandle(this ref CancellationToken self)
     {
@@ -124,17 +120,11 @@ internal static class EventWaits
 
     private static bool IsOfToken(WaitHandle handle) => Tokens.TryGetValue(handle, out _);
 
-    private static bool IsKnown(WaitHandle handle) => IsOfToken(handle) || ModelOf(handle) is not null;
+    private static bool IsKnown(WaitHandle handle) => IsOfToken(handle) || Internals.ModelOf(handle) is not null;
 
     private static bool IsSet(WaitHandle handle) => Tokens.TryGetValue(handle, out var token)
         ? token.Value.IsCancellationRequested
-        : ModelOf(handle) is { } model && Internals.Member(model, "IsSignaled") is true;
-
-    private static object? ModelOf(WaitHandle handle)
-    {
-        object?[] found = [handle, null];
-        return TryFind.Invoke(null, found) is true ? found[1] : null;
-    }
+        : Internals.ModelOf(handle) is { } model && Internals.IsSignaled(model);
 }
 
 /// <summary>A semaphore with a name stays uncontrolled, because another process may release it.</summary>

@@ -1,6 +1,6 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -71,7 +71,4 @@ internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(
         _hasRelayed = isFirstEdition && !relayed.Task.IsCompleted;
         return Internals.Adopt(relayed.Task);
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_source")]
-    private static extern ref CancellationTokenSource SourceOf(ref CancellationToken token);
 }

@@ -1,7 +1,7 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -17,7 +17,7 @@ internal static class Lazies
     public static T get_Value<T>(this Lazy<T> self)
     {
         if (self.IsValueCreated || !Control.IsOn) return self.Value;
-        var mode = typeof(Lazy<T>).GetProperty("Mode", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(self);
+        var mode = Generic<T>.ModeOf(self);
         if (mode is LazyThreadSafetyMode.None && Accesses.Current is { Checks.Collections: true } run)
             Overlaps.Enter(run, self, "Lazy.Value", writes: true, Site);
         else Accesses.Before(Site);
@@ -58,8 +58,7 @@ internal static class Lazies
     /// <summary>If the run ends inside the factory, a <c>Lazy</c> would keep the interrupt as its outcome.</summary>
     private static T Create<T>(Lazy<T> self, bool isExclusive)
     {
-        var saved = Array.ConvertAll(["_factory", "_state"], name => typeof(Lazy<T>).GetField(name, Internals.Any)!)
-            .Select(field => (Field: field, Value: field.GetValue(self))).ToList();
+        var saved = Generic<T>.FactoryAndState.Select(field => (Field: field, Value: field.GetValue(self))).ToList();
         if (Run.Current is not { } run || saved is not [{ Value: not null }, { Value: { } state }]) return self.Value;
 
         // Other threads wait for the lock of the state, and the next run waits here.

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -55,9 +56,6 @@ internal static class Locks
 
     internal static Holding HoldingOf<T>(T self) where T : class =>
         Runs.GetOrCreateValue(RuntimeProvider.Current).GetOrCreateValue(self);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_lockObj")]
-    private static extern ref Lock? LockOf(ref Lock.Scope scope);
 
     internal sealed class Holding
     {

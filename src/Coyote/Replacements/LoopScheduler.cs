@@ -36,7 +36,7 @@ internal sealed class LoopScheduler : TaskScheduler
     private bool Work(Task task)
     {
         // A worker would otherwise move to a new task after some real time.
-        task.AsyncState!.GetType().GetField("_timeout", Internals.Any)!.SetValue(task.AsyncState, int.MaxValue / 2);
+        DotNetInternals.TimeoutOfLoopWorker(task.AsyncState!) = int.MaxValue / 2;
         Control.HideScheduler(task);
         return TryExecuteTask(task);
     }

@@ -43,8 +43,8 @@ internal class Randoms(bool isInPackage) : Random(0)
         return OfRun.GetValue(run, run => new(SeedOf(run)));
     }
 
-    private static bool AllowsRandomData(Run run) => Internals.Member(
-        Internals.ConfigurationOf(run.Runtime), "IsPartiallyControlledDataNondeterminismAllowed") is true;
+    private static bool AllowsRandomData(Run run) =>
+        Internals.AllowsUncontrolledData(Internals.ConfigurationOf(run.Runtime));
 
     /// <summary>Tests get different values, because they may use a GUID to keep out of each other's way.</summary>
     private static int SeedOf(Run run) => BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes(

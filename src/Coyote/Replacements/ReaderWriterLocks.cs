@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Runs.Deadline;
+using static Reference.Coyote.Runs.DotNetInternals;
 using Gate = System.Threading.ReaderWriterLockSlim;
 
 namespace Reference.Coyote.Replacements;
@@ -112,9 +113,6 @@ internal static class ReaderWriterLocks
     private static Gate Of(Gate self) => Run.Current is { Clock: not null } run && !IsDisposed(self)
         ? Twins.GetOrCreateValue(run).GetValue(self, static gate => new(gate.RecursionPolicy))
         : self;
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_fDisposed")]
-    private static extern ref bool IsDisposed(Gate gate);
 
     private sealed class Twin(LockRecursionPolicy policy) : Gate(policy)
     {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
@@ -15,7 +16,7 @@ internal sealed class RunSemaphore(SemaphoreSlim original, int count) : Semaphor
     private static readonly ConditionalWeakTable<Run, ConditionalWeakTable<SemaphoreSlim, RunSemaphore>> Copies = [];
 
     private readonly List<TaskCompletionSource<bool>> _queue = [];
-    private readonly StrongBox<bool> _isDisposed = Semaphores.IsDisposed(original);
+    private readonly StrongBox<bool> _isDisposed = IsDisposed(original);
     private int _blocked;
 
     public static SemaphoreSlim Create(int count, int most)
@@ -118,7 +119,4 @@ internal sealed class RunSemaphore(SemaphoreSlim original, int count) : Semaphor
         };
         return copy;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_maxCount")]
-    private static extern ref int MostOf(SemaphoreSlim semaphore);
 }

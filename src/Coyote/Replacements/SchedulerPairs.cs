@@ -17,8 +17,7 @@ internal static class SchedulerPairs
     public static Pair New(TaskScheduler target, int concurrency, int batch) => new(Behind(target), concurrency, batch);
 
     internal static bool IsOfRun(TaskScheduler scheduler) => scheduler.GetType().DeclaringType == typeof(Pair)
-        && Internals.Member(Internals.Member(scheduler, "m_pair")!, "m_underlyingTaskScheduler") is Target target
-        && target.Run == Run.Current;
+        && DotNetInternals.TargetOfPair(scheduler) is Target target && target.Run == Run.Current;
 
     private static TaskScheduler Behind(TaskScheduler target) =>
         target == TaskScheduler.Default && ExploredThread.Initializers == 0 && Control.FullRun is { } run

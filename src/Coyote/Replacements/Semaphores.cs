@@ -1,5 +1,5 @@
-using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -86,7 +86,4 @@ internal static class Semaphores
     /// <summary>Unlike other waits, these take any long timeout. It ends after 24 days here.</summary>
     private static int Ms(TimeSpan timeout) =>
         timeout.TotalMilliseconds > int.MaxValue ? int.MaxValue : Deadline.Ms(timeout);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_lockObjAndDisposed")]
-    internal static extern ref StrongBox<bool> IsDisposed(SemaphoreSlim semaphore);
 }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Runs.Deadline;
+using static Reference.Coyote.Runs.DotNetInternals;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Threading.Thread;
 
 namespace Reference.Coyote.Replacements;
@@ -83,7 +84,4 @@ internal static class Threads
     private static bool HasEnded(Thread thread) => OperationOn(thread) is { } it && Internals.HasEnded(it);
 
     private static object? OperationOn(Thread thread) => Internals.OperationOn(RuntimeProvider.Current, thread);
-
-    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "get_InternalCurrent")]
-    private static extern Task? CurrentTask(Task? type);
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 
 namespace Reference.Coyote.Replacements;
 
@@ -8,7 +9,6 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(Timer))]
 internal static class Timers
 {
-    internal const string InnerTimer = "System.Threading.TimerQueueTimer";
 
     private static readonly ConditionalWeakTable<object, VirtualTimer> Virtual = [];
     private static readonly ConditionalWeakTable<ITimer, Action> Callbacks = [];
@@ -77,7 +77,7 @@ internal static class Timers
         TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period, bool flows)
     {
         var isVirtual = Control.TimersOf(TimeProvider.System, $"{InnerTimer}..ctor") is Clock;
-        var timer = (ITimer)Construct(callback, state, isVirtual ? Timeout.InfiniteTimeSpan : dueTime, period, flows);
+        var timer = (ITimer)NewTimer(callback, state, isVirtual ? Timeout.InfiniteTimeSpan : dueTime, period, flows);
         Callbacks.Add(timer, () => callback(state));
         using (flows ? default : ExecutionContext.SuppressFlow())
             if (isVirtual) Change(timer, dueTime, period);
@@ -104,14 +104,6 @@ internal static class Timers
         Virtual.AddOrUpdate(real, timer);
         return timer;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
-    [return: UnsafeAccessorType(InnerTimer)]
-    private static extern object Construct(
-        TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period, bool flows);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_everQueued")]
-    private static extern ref bool WasEverQueued([UnsafeAccessorType(InnerTimer)] object timer);
 
     private static TimeSpan Span(long milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 

@@ -4,6 +4,7 @@ using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
 using Reference.Coyote.Replacements;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -18,7 +19,7 @@ internal static partial class AccessorPass
             if (call.Operand is not MethodDefinition { RVA: 0 } accessor || TargetOf(accessor) is not { } target
                 || !StartsWork().IsMatch(target)) continue;
             var inner = replacements.MethodOf(typeof(Timers), nameof(Timers.NewInner));
-            if (target == $"{Timers.InnerTimer}..ctor" && TypesOf(accessor).SequenceEqual(TypesOf(inner)))
+            if (target == $"{DotNetInternals.InnerTimer}..ctor" && TypesOf(accessor).SequenceEqual(TypesOf(inner)))
             {
                 call.Operand = accessor.Module.ImportReference(inner);
                 continue;

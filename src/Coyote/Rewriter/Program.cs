@@ -1,4 +1,5 @@
 using Reference.Coyote.Assemblies;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -14,6 +15,7 @@ internal static class Program
         var names = options[""].ToHashSet();
         try
         {
+            Privates.Check();
             using var rewriting = new Rewriting();
             if (options["--manifest"].SingleOrDefault(File.Exists) is { } path)
                 RewriteWithPackages(rewriting, names, new(path), options["--cache"].Single(), options["--skip"]);

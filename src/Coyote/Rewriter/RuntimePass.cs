@@ -11,18 +11,9 @@ namespace Reference.Coyote.Rewriter;
 /// under a test's own <see cref="SynchronizationContext"/>. Other tests work with the original too.</summary>
 internal static class RuntimePass
 {
-    private static readonly Version KnownVersion = new(1, 7, 11, 0);
-
     public static void WriteTo(string folder, ReplacementTable replacements)
     {
-        var original = typeof(Configuration).Assembly;
-        if (original.GetName().Version != KnownVersion)
-        {
-            Console.WriteLine($"warning COYOTE: Use Microsoft.Coyote {KnownVersion.ToString(3)}. With another version, "
-                + "runs are slower, and lose control under a SynchronizationContext of your own.");
-            return;
-        }
-        using var module = ModuleDefinition.ReadModule(original.Location);
+        using var module = ModuleDefinition.ReadModule(typeof(Configuration).Assembly.Location);
         if (module.AssemblyReferences.All(used => used.Name != typeof(Workers).Assembly.GetName().Name))
         {
             var types = module.Types.Where(type => type.Namespace == "Microsoft.Coyote.Runtime");

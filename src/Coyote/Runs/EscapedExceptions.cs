@@ -22,7 +22,7 @@ internal static class EscapedExceptions
         AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
         {
             var runtime = RuntimeProvider.Current;
-            if (Internals.Member(runtime, "Scheduler") is not null) Thrown.AddOrUpdate(thrown.Exception, runtime);
+            if (Internals.SchedulerOf(runtime) is not null) Thrown.AddOrUpdate(thrown.Exception, runtime);
         };
         try
         {

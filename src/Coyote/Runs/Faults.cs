@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Coyote.Specifications;
 using Reference.Coyote.Assemblies;
+using static Reference.Coyote.Runs.DotNetInternals;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;
@@ -49,7 +49,7 @@ internal sealed class Faults
     /// <summary>Reading a faulted task's status counts as observing its exception here, unlike in .NET.</summary>
     public static void Inspects(Task? task)
     {
-        if (task is { IsFaulted: true }) Run.Current?.Faults._inspected.UnionWith(FaultsIn(HolderOf(task)));
+        if (task is { IsFaulted: true }) Run.Current?.Faults._inspected.UnionWith(FaultsOf(task));
     }
 
     /// <summary>Drops completed tasks that haven't faulted, and reserves twice the rest to amortize the cost.</summary>
@@ -81,8 +81,8 @@ internal sealed class Faults
     private Exception? Unobserved((Task Task, bool IsInPackage) watched)
     {
         var task = watched.Task;
-        if (!task.IsFaulted || Member(HolderOf(task), "m_isHandled") is true) return null;
-        return FaultsIn(HolderOf(task)).Where(fault => !_inspected.Contains(fault) && !WasThrownAgain(fault))
+        if (!task.IsFaulted || IsObserved(task)) return null;
+        return FaultsOf(task).Where(fault => !_inspected.Contains(fault) && !WasThrownAgain(fault))
             .Select(fault => fault.SourceException)
             .FirstOrDefault(error => !IsCancellation(error) && (!watched.IsInPackage || IsFromProject(error)));
     }
@@ -92,24 +92,15 @@ internal sealed class Faults
     private static bool IsFromProject(Exception? error) => error is not null
         && (RewrittenPackageAttribute.IsMissingIn(new(error)) || IsFromProject(error.InnerException));
 
-    /// <summary>Reading <see cref="Task.Exception"/> would be an observation.</summary>
-    private static object HolderOf(Task task) => Member(Member(task, "m_contingentProperties")!, "m_exceptionsHolder")!;
-
-    private static List<ExceptionDispatchInfo> FaultsIn(object holder) =>
-        (List<ExceptionDispatchInfo>)Member(holder, "m_faultExceptions")!;
-
     /// <summary>Whether an <c>await</c> has rethrown the exception, to a handler or into another tracked task. Each
     /// throw changes the exception's stack trace, but not the copy that the task has captured.</summary>
     private static bool WasThrownAgain(ExceptionDispatchInfo fault)
     {
         var asTaken = new InvalidOperationException();
-        StackOf(asTaken) = Member(Member(fault, "_dispatchState")!, "StackTrace");
+        StackOf(asTaken) = CapturedStackOf(fault);
         return new StackTrace(asTaken).FrameCount != new StackTrace(fault.SourceException).FrameCount;
     }
 
     private static bool IsCancellation(Exception error) => error is OperationCanceledException
         || (error is AggregateException { InnerExceptions: [_, ..] parts } && parts.All(IsCancellation));
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_stackTrace")]
-    private static extern ref object? StackOf(Exception error);
 }

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Steps;
+using static Reference.Coyote.Runs.DotNetInternals;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;
@@ -120,9 +121,10 @@ internal sealed class ForeignCalls
         if ((HasWork() && _ready.Contains(source)) || _running.Contains(source)) return true;
 
         // A stream without async methods of its own makes this call a work item once the one before it has ended.
-        if (source.GetType().FullName == "System.IO.Stream+ReadWriteTask") return true;
-        if (source.GetType().Name == "ValueTaskSourceAsTask") return IsControlled(Member(source, "_source"));
-        var machine = source.GetType().GetField("StateMachine", Instance)?.GetValue(source) ?? source;
+        if (source.GetType() == StreamTask) return true;
+        if (SourceFieldOf(source) is { } inner) return IsControlled(inner.GetValue(source));
+        if (source is Task task && AwaitedBy(task) is { } awaited) return IsControlled(awaited);
+        var machine = MachineFieldOf(source)?.GetValue(source) ?? source;
         return machine is IAsyncStateMachine && machine.GetType().GetFields(Instance)
             .Where(field => field.Name.StartsWith("<>u__", StringComparison.Ordinal))
             .SelectMany(awaiter => SourcesIn(awaiter.GetValue(machine))).All(IsControlled);

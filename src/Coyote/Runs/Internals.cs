@@ -4,12 +4,15 @@ using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
+using Microsoft.Coyote.SystematicTesting;
+using static Reference.Coyote.Runs.Privates;
+using TheirHandle = Microsoft.Coyote.Rewriting.Types.Threading.WaitHandle;
 
 namespace Reference.Coyote.Runs;
 
 /// <summary>What Coyote keeps to itself about a run and its <i>operations</i>. An operation is one thread: the body of
-/// a task, or what follows an <c>await</c>.</summary>
-internal static class Internals
+/// a task, or what follows an <c>await</c>. <see cref="Privates"/> checks all of it at the start.</summary>
+internal static partial class Internals
 {
     private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
     private const string Op = "Microsoft.Coyote.Runtime.ControlledOperation, Microsoft.Coyote";
@@ -17,10 +20,39 @@ internal static class Internals
         BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
     private const int Enabled = 1, PausedOnDelay = 3, Completed = 7;
 
-    public static readonly Type OperationType = Type.GetType(Op, throwOnError: true)!;
+    public static readonly Type OperationType = Class(Op);
+    private static readonly Type RuntimeType = Class(Runtime);
 
+    public static readonly Func<object, IDictionary> OperationsOf = Reader<IDictionary>(RuntimeType, "OperationMap");
+    public static readonly Func<object, IDictionary> TasksOf = Reader<IDictionary>(RuntimeType, "ControlledTasks");
+    public static readonly Func<object, object> LockOf = Reader<object>(RuntimeType, "RuntimeLock");
+    public static readonly Func<object, bool> IsRunning = Reader<bool>(RuntimeType, "IsRunning");
+    public static readonly Func<object, Enum> PolicyOf = Reader<Enum>(RuntimeType, "SchedulingPolicy");
+
+    /// <summary>Returns null for the runtime that serves threads outside all runs.</summary>
+    public static readonly Func<object, object?> SchedulerOf = Reader<object?>(RuntimeType, "Scheduler");
+
+    public static readonly Func<object, SynchronizationContext> ContextOf =
+        Reader<SynchronizationContext>(RuntimeType, "SyncContext");
+
+    public static readonly Func<object, IList> ReducersOf = Reader<IList>(typeof(TestingEngine), "Scheduler.Reducers");
+
+    public static readonly Func<object, object> StrategyOf =
+        Reader<object>(typeof(TestingEngine), "Scheduler.Strategy");
+
+    public static readonly PropertyInfo GeneratorOfStrategy =
+        Find<PropertyInfo>(Class("Microsoft.Coyote.Testing.Strategy, Microsoft.Coyote"), "RandomValueGenerator");
+
+    private static readonly Type ModelType = Find<Type>(typeof(TheirHandle), "Resource");
+
+    /// <summary>Takes a result of <see cref="ModelOf"/>.</summary>
+    public static readonly Func<object, bool> IsSignaled = Reader<bool>(ModelType, "IsSignaled");
+
+    private static readonly MethodInfo FindModel = Find<MethodInfo>(ModelType, "TryFind");
+    private static readonly MethodInfo Detach = Find<MethodInfo>(RuntimeType, "Detach");
+    private static readonly object Explored = Enum.Parse(Detach.GetParameters()[0].ParameterType, "PathExplored");
     private static readonly StatusField StatusOf = CompileStatusField();
-    private static readonly FieldInfo Executing = Type.GetType(Runtime)!.GetField("ExecutingOperation", Any)!;
+    private static readonly FieldInfo Executing = Field(RuntimeType, "ExecutingOperation");
 
     private delegate ref int StatusField(object operation);
 
@@ -29,6 +61,7 @@ internal static class Internals
     /// <summary>True while Coyote evaluates the condition on which a task waits.</summary>
     public static bool IsInsideCoyote => IsSynchronized(null);
 
+    /// <summary>Reads a member of an object whose type is unknown until then, so no check covers it.</summary>
     public static object? Member(object owner, string name)
     {
         // Reflection doesn't show a base class's private members.
@@ -39,7 +72,12 @@ internal static class Internals
         }
     }
 
-    public static IDictionary OperationsOf(ICoyoteRuntime runtime) => (IDictionary)Member(runtime, "OperationMap")!;
+    /// <summary>Returns Coyote's model of an event that the run has created, or null.</summary>
+    public static object? ModelOf(WaitHandle handle)
+    {
+        object?[] found = [handle, null];
+        return FindModel.Invoke(null, found) is true ? found[1] : null;
+    }
 
     public static bool HasEnded(object operation) => StatusOf(operation) == Completed;
 
@@ -63,16 +101,11 @@ internal static class Internals
     }
 
     /// <summary>Ends a run as if it had passed. This throws, unless the caller's operation has ended.</summary>
-    public static void Abandon(ICoyoteRuntime runtime)
-    {
-        var detach = runtime.GetType().GetMethod("Detach", Any)!;
-        var status = Enum.Parse(detach.GetParameters()[0].ParameterType, "PathExplored");
-        detach.Invoke(runtime, BindingFlags.DoNotWrapExceptions, null, [status], null);
-    }
+    public static void Abandon(ICoyoteRuntime runtime) =>
+        Detach.Invoke(runtime, BindingFlags.DoNotWrapExceptions, null, [Explored], null);
 
     /// <summary>Returns a task as it is, and for a <c>ValueTask</c> the task or source that it wraps.</summary>
-    public static object? Unboxed(object? task) => task is null or Task ? task
-        : task.GetType().GetField("_obj", Any)!.GetValue(task);
+    public static object? Unboxed(object? task) => task is null or Task ? task : DotNetInternals.InnerOf(task);
 
     /// <summary>Returns the task of a <c>TaskCompletionSource</c>, whose subclass may hide that property.</summary>
     public static Task TaskOf(object source)
@@ -81,8 +114,6 @@ internal static class Internals
         while (type.BaseType != typeof(object)) type = type.BaseType!;
         return (Task)type.GetProperty(nameof(Task))!.GetValue(source)!;
     }
-
-    public static bool IsRunning(ICoyoteRuntime runtime) => (bool)Member(runtime, "IsRunning")!;
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]
     public static extern ulong IdOf([UnsafeAccessorType(Op)] object operation);
@@ -122,6 +153,13 @@ internal static class Internals
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     public static extern void StartMonitoringDeadlocks([UnsafeAccessorType(Runtime)] object runtime);
 
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod)]
+    public static extern void CleanCurrentExecutionContext([UnsafeAccessorType(Runtime)] object? type);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    public static extern void SetCurrentExecutionContext(
+        [UnsafeAccessorType(Runtime)] object runtime, [UnsafeAccessorType(Op)] object? operation);
+
     /// <summary>An <c>UnsafeAccessor</c> can't return a field whose type is internal.</summary>
     private static StatusField CompileStatusField()
     {
@@ -129,7 +167,7 @@ internal static class Internals
         var code = method.GetILGenerator();
         code.Emit(OpCodes.Ldarg_0);
         code.Emit(OpCodes.Castclass, OperationType);
-        code.Emit(OpCodes.Ldflda, OperationType.GetField("Status", Any)!);
+        code.Emit(OpCodes.Ldflda, Field(OperationType, "Status"));
         code.Emit(OpCodes.Ret);
         return method.CreateDelegate<StatusField>();
     }

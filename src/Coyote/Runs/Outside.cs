@@ -13,12 +13,16 @@ internal static class Outside
     {
         var (runtime, operation, context) =
             (RuntimeProvider.Current, OperationOfThread, SynchronizationContext.Current);
-        Call("CleanCurrentExecutionContext", [], null);
-        _return = () => Call("SetCurrentExecutionContext", [operation], context);
-
-        void Call(string method, object?[] arguments, SynchronizationContext? next)
+        CleanCurrentExecutionContext(null);
+        Use(null);
+        _return = () =>
         {
-            runtime.GetType().GetMethod(method, Any)!.Invoke(runtime, arguments);
+            SetCurrentExecutionContext(runtime, operation);
+            Use(context);
+        };
+
+        static void Use(SynchronizationContext? next)
+        {
             SynchronizationContext.SetSynchronizationContext(next);
             Run.ForgetThread();
         }

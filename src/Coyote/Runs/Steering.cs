@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Reflection;
 using Microsoft.Coyote.SystematicTesting;
 
@@ -13,14 +12,12 @@ internal class Steering : DispatchProxy
     /// <param name="drawsValues">Whether the run also takes the place of the strategy's random numbers.</param>
     public static void Install(TestingEngine engine, bool drawsValues)
     {
-        var scheduler = Internals.Member(engine, "Scheduler")!;
-        var reducers = (IList)Internals.Member(scheduler, "Reducers")!;
+        var reducers = Internals.ReducersOf(engine);
         reducers.Add(Create(reducers.GetType().GenericTypeArguments[0], typeof(Steering)));
         if (!drawsValues) return;
 
-        var strategy = Internals.Member(scheduler, "Strategy")!;
-        var generator = strategy.GetType().GetProperty("RandomValueGenerator", Internals.Any)!;
-        generator.SetValue(strategy, Create(generator.PropertyType, typeof(Steering)));
+        var generator = Internals.GeneratorOfStrategy;
+        generator.SetValue(Internals.StrategyOf(engine), Create(generator.PropertyType, typeof(Steering)));
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)

@@ -41,6 +41,7 @@ internal static class Interception
         if (new StackFrame(2).GetMethod()?.DeclaringType is { } caller
             && RewritingEngine.IsAssemblyRewritten(caller.Assembly)) return null;
 
+        Privates.Check();
         var lifecycle = new Lifecycle(harness, instance, method, arguments);
         var test = new MarkedTest(settings, harness, lifecycle);
         if (test.IsLeftToFramework()) return null;
