@@ -11,7 +11,9 @@ internal static class Frameworks
 
     public static string? PathOf(string name) => Paths.GetValueOrDefault(name);
 
-    public static bool Contain(string name) => Paths.ContainsKey(name);
+    /// <summary>Whether the frameworks of this version of .NET contain the assembly, or those of a later one may.
+    /// </summary>
+    public static bool MayContain(string name) => Paths.ContainsKey(name) || IsLibrary(name);
 
     /// <summary>Whether this is a part of .NET itself, on which Coyote runs too.</summary>
     public static bool IsBasic(string name) => !IsLibrary(name)

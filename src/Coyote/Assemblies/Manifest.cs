@@ -8,6 +8,10 @@ internal sealed class Manifest
 {
     private const string Ours = "Reference.Coyote.Rewritten/1.0.0";
 
+    /// <summary>The version of a rewritten library. With its own, a later .NET would load the original instead.
+    /// </summary>
+    public static readonly Version Newest = new(65534, 0, 0, 0);
+
     private readonly string _path;
     private readonly JsonNode _root;
     private readonly JsonObject _assets, _libraries;
@@ -38,7 +42,7 @@ internal sealed class Manifest
         var files = new JsonObject(names.Select(name => KeyValuePair.Create<string, JsonNode?>(name, new JsonObject
         {
             ["assemblyVersion"] = $"{AssemblyName.GetAssemblyName(name).Version}",
-            ["fileVersion"] = "65534.0.0.0",
+            ["fileVersion"] = $"{Newest}",
         })));
         if (files.Count > 0)
         {

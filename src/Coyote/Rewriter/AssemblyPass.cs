@@ -9,6 +9,8 @@ namespace Reference.Coyote.Rewriter;
 /// <summary>Prepares an assembly for Coyote's rewriter, which knows .NET only up to version 8.</summary>
 internal static class AssemblyPass
 {
+    private const MethodImplAttributes RuntimeAsync = (MethodImplAttributes)0x2000;
+
     /// <summary>Returns false if it is rewritten already.</summary>
     public static bool Rewrite(string path, ReplacementTable replacements, bool isPackage, SkippedMethods skipped)
     {
@@ -25,6 +27,9 @@ internal static class AssemblyPass
         });
         if (IsRewritten(module)) return false;
 
+        if (module.GetTypes().SelectMany(type => type.Methods).Any(it => it.ImplAttributes.HasFlag(RuntimeAsync)))
+            throw new NotSupportedException("It is compiled with .NET 11's feature runtime-async.");
+
         var announces = Tools.SwitchesAtMemory(Path.GetFileName(path));
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(it => !skipped.Contains(it)))
         {
@@ -40,6 +45,7 @@ internal static class AssemblyPass
         }
         skipped.Current = null;
         AllowAccessToReplacements(module);
+        if (isPackage && Frameworks.MayContain(Path.GetFileName(path))) module.Assembly.Name.Version = Manifest.Newest;
 
         // Precompiled code no longer fits, and Cecil can write the assembly only without it.
         if (module.Attributes.HasFlag(ModuleAttributes.ILLibrary))

@@ -44,6 +44,6 @@ internal static class Program
         }
         cache.DropUnused();
         rewriting.WriteRuntimeTo(folder);
-        manifest.Prefer(cache.Provided.Where(Frameworks.Contain), folder);
+        manifest.Prefer(cache.Provided.Where(Frameworks.MayContain), folder);
     }
 }

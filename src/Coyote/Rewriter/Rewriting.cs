@@ -5,7 +5,6 @@ using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
-using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
@@ -69,7 +68,8 @@ internal sealed partial class Rewriting : IDisposable
             {
                 foreach (var (file, bytes) in originals) File.WriteAllBytes(file, bytes);
                 var isOneMethod = skipped.TryAddCurrent();
-                Console.WriteLine($"{(isPackage ? "" : "warning COYOTE: ")}{(isOneMethod ? skipped.Current : name)} "
+                var warning = isPackage && isOneMethod ? "" : "warning COYOTE: ";
+                Console.WriteLine($"{warning}{(isOneMethod ? skipped.Current : name)} "
                     + $"can't be rewritten, so Coyote won't control it. {error.Message}");
                 if (!isOneMethod) return false;
             }
