@@ -1,8 +1,14 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Reference.Coyote;
 
 /// <summary>Runs existing tests of xunit, NUnit or MSTest many times, each time with another order of their tasks, and
 /// with their own setup and teardown. On a class or an assembly it applies to all its tests, and the nearest attribute
 /// wins. A test that Coyote can't control runs once without it, and says why.</summary>
+/// <remarks>The package's build step turns off the error <c>COYOTE3</c>, which therefore shows that the step is
+/// missing.</remarks>
+[Experimental("COYOTE3", Message = "It can't act without the build step of the package Reference.Coyote. Reference "
+    + "that package in this project, and don't exclude its build assets.")]
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class | AttributeTargets.Assembly)]
 public sealed class UnderCoyoteAttribute : Attribute
 {

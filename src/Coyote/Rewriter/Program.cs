@@ -5,24 +5,21 @@ namespace Reference.Coyote.Rewriter;
 
 /// <summary>The build step. It rewrites the named assemblies of the current folder in place. With
 /// <c>--manifest=FILE --cache=FOLDER</c> it also rewrites the <see cref="Packages"/> that they use, except for each
-/// <c>--skip=NAME</c>.</summary>
+/// <c>--skip=NAME</c>. Then it makes the <see cref="MarkCheck"/> of each <c>--check=NAME</c>. With
+/// <c>--obstacle=TEXT</c> it makes only that check, for assemblies that will run as they are.</summary>
 internal static class Program
 {
     private static int Main(string[] arguments)
     {
         var options = arguments.Select(argument => argument.Split('=', 2))
             .ToLookup(parts => parts.Length == 2 ? parts[0] : "", parts => parts[^1]);
-        var names = options[""].ToHashSet();
+        var (names, obstacle) = (options[""].ToHashSet(), options["--obstacle"].SingleOrDefault());
         try
         {
-            Privates.Check();
-            using var rewriting = new Rewriting();
-            if (options["--manifest"].SingleOrDefault(File.Exists) is { } path)
-                RewriteWithPackages(rewriting, names, new(path), options["--cache"].Single(), options["--skip"]);
-            else
-                foreach (var name in Uses.InOrder(names, name => names.Contains(name) ? name : null))
-                    rewriting.Rewrite(name, isPackage: false);
-            return 0;
+            if (obstacle is null) Rewrite(names, options);
+            var errors = new MarkCheck(obstacle).ErrorsIn(options["--check"]);
+            foreach (var error in errors) Console.Error.WriteLine($"error COYOTE2: {error}");
+            return errors is [] ? 0 : 1;
         }
         catch (Exception error)
         {
@@ -30,6 +27,17 @@ internal static class Program
             Console.Error.WriteLine(error);
             return 1;
         }
+    }
+
+    private static void Rewrite(HashSet<string> names, ILookup<string, string> options)
+    {
+        Privates.Check();
+        using var rewriting = new Rewriting();
+        if (options["--manifest"].SingleOrDefault(File.Exists) is { } path)
+            RewriteWithPackages(rewriting, names, new(path), options["--cache"].Single(), options["--skip"]);
+        else
+            foreach (var name in Uses.InOrder(names, name => names.Contains(name) ? name : null))
+                rewriting.Rewrite(name, isPackage: false);
     }
 
     private static void RewriteWithPackages(

@@ -12,24 +12,24 @@ internal sealed class TestPass(ModuleDefinition module, ReplacementTable replace
 {
     private const string Collection = "Xunit.CollectionAttribute", Definition = "Xunit.CollectionDefinitionAttribute";
 
-    private readonly Dictionary<TypeReference, TypeDefinition[]> _lineages = [];
+    private readonly TestMetadata _tests = new();
 
     public void Run()
     {
-        var classes = module.GetTypes().Where(type => !type.IsValueType && TestsOf(type).Any()).ToList();
-        foreach (var type in classes.SelectMany(LineageOf).Distinct().Where(type => type.Module == module))
+        var classes = module.GetTypes().Where(type => !type.IsValueType && _tests.TestsOf(type).Any()).ToList();
+        foreach (var type in classes.SelectMany(_tests.LineageOf).Distinct().Where(type => type.Module == module))
             foreach (var method in type.Methods.Where(IsIntercepted)) Intercept(method);
-        foreach (var type in classes.Where(type => IsMarked(type) || TestsOf(type).Any(HasAttribute))) RunAlone(type);
+        foreach (var type in classes.Where(HasMarkedTest)) RunAlone(type);
     }
 
-    private IEnumerable<MethodDefinition> TestsOf(TypeDefinition type) =>
-        LineageOf(type).SelectMany(it => it.Methods).Where(method => MarkOf(method, Harness.TestMarks) is not null);
+    private bool HasMarkedTest(TypeDefinition type) =>
+        _tests.ScopesOf(type).Concat(_tests.TestsOf(type)).Any(it => TestMetadata.UnderCoyoteOn(it) is not null);
 
     /// <summary>An override inherits the attributes of its base.</summary>
     private bool IsIntercepted(MethodDefinition method) => method.RVA != 0 && CanBox(method.ReturnType)
         && (method.Name.Split('.')[^1] is "ctor" or "Dispose" or "DisposeAsync"
-            || LineageOf(method.DeclaringType).SelectMany(type => type.Methods).Any(it => it.Name == method.Name
-                && MarkOf(it, [.. Harness.TestMarks, .. Harness.TearDownMarks]) is not null));
+            || _tests.LineageOf(method.DeclaringType).SelectMany(type => type.Methods).Any(it => it.Name == method.Name
+                && _tests.MarkOf(it, [.. Harness.TestMarks, .. Harness.TearDownMarks]) is not null));
 
     private void Intercept(MethodDefinition method)
     {
@@ -82,9 +82,9 @@ internal sealed class TestPass(ModuleDefinition module, ReplacementTable replace
     /// class joins a collection that runs alone, or its own collection becomes one.</summary>
     private void RunAlone(TypeDefinition type)
     {
-        var xunit = MarkOf(TestsOf(type).First(), Harness.TestMarks)!.Module;
+        var xunit = _tests.MarkOf(_tests.TestsOf(type).First(), Harness.TestMarks)!.Module;
         if (xunit.GetType(Definition) is null || type is { IsAbstract: true, IsSealed: false }) return;
-        var member = LineageOf(type).SelectMany(it => it.CustomAttributes)
+        var member = _tests.LineageOf(type).SelectMany(it => it.CustomAttributes)
             .FirstOrDefault(it => it.AttributeType.FullName.StartsWith(Collection, StringComparison.Ordinal));
         if (member is null) type.CustomAttributes.Add(member = Named(Collection, "Under Coyote"));
         var key = (member.AttributeType as GenericInstanceType)?.GenericArguments[0]
@@ -107,22 +107,6 @@ internal sealed class TestPass(ModuleDefinition module, ReplacementTable replace
             ConstructorArguments = { new(module.TypeSystem.String, name) },
         };
     }
-
-    private bool IsMarked(TypeDefinition type) => LineageOf(type).Any(HasAttribute)
-        || (type.IsNested ? IsMarked(type.DeclaringType) : HasAttribute(module.Assembly));
-
-    private static bool HasAttribute(ICustomAttributeProvider owner) =>
-        owner.CustomAttributes.Any(it => it.AttributeType.FullName == typeof(UnderCoyoteAttribute).FullName);
-
-    private TypeDefinition? MarkOf(MethodDefinition method, string[] marks) => method.CustomAttributes
-        .SelectMany(attribute => LineageOf(attribute.AttributeType)).LastOrDefault(type =>
-            marks.Contains(type.FullName) || type.Interfaces.Any(it => marks.Contains(it.InterfaceType.FullName)));
-
-    /// <summary>Returns a type and its base classes, except those of .NET.</summary>
-    private TypeDefinition[] LineageOf(TypeReference? type) =>
-        type is null || (type.Scope != module && type.Namespace.Split('.')[0] == "System") ? []
-        : _lineages.TryGetValue(type, out var known) ? known
-        : _lineages[type] = type.TryResolve() is { } found ? [found, .. LineageOf(found.BaseType)] : [];
 
     private Instruction CallTo(string name) =>
         Create(OpCodes.Call, module.ImportReference(replacements.MethodOf(typeof(Interception), name)));

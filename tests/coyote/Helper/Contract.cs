@@ -1,0 +1,7 @@
+namespace Helper;
+
+public abstract class Contract
+{
+    [Xunit.Fact]
+    public Task Is_inherited() => Task.Run(() => { });
+}

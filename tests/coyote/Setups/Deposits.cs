@@ -1,0 +1,45 @@
+using Reference.Coyote;
+
+namespace Setups;
+
+public class Deposits
+{
+    [Fact, UnderCoyote]
+    public async Task No_deposit_is_lost()
+    {
+        var wallet = new Bank.Wallet();
+        await Task.WhenAll(Task.Run(wallet.Deposit), Task.Run(wallet.Deposit));
+        if (wallet.Balance != 2) throw new InvalidOperationException("a deposit is lost");
+    }
+}
+
+#if Helper || SkippedHelper
+[UnderCoyote]
+public class Inherited : Helper.Contract;
+#endif
+
+#if Misplaced
+public class Misplaced
+{
+    [Fact]
+    public Task Calls_a_marked_method() => NoTest();
+
+    [UnderCoyote]
+    private static Task NoTest() => Task.CompletedTask;
+
+    [UnderCoyote]
+    public class Fixture;
+
+    [UnderCoyote(Exclude = "It asks for nothing.")]
+    public class Excluded;
+
+    [UnderCoyote]
+    public abstract class Base;
+
+    public class Derived : Base
+    {
+        [Fact]
+        public void Inherits_the_mark() { }
+    }
+}
+#endif
