@@ -1,18 +1,10 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Coyote;
 
-/// <summary>Uses the package Reference.Coyote as a stranger does, on a copy of <c>tests/coyote</c> outside the
-/// checkout.</summary>
-public sealed class PackageTests : IDisposable
+/// <summary>The verdicts that the packed package gives.</summary>
+public sealed class PackageTests : PackageUser
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("coyote-package").FullName;
-    private readonly Dictionary<string, string> _properties = [];
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact, Trait("Tier", "Full")]
     public async Task A_new_test_project_gets_the_right_verdicts_and_replays_a_failure()
     {
@@ -92,48 +84,5 @@ public sealed class PackageTests : IDisposable
 
         var verdicts = await Dotnet(Path.Combine(_folder, "Web"), "test");
         Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +5, Skipped: +0"), verdicts);
-    }
-
-    private async Task Pack()
-    {
-        var feed = Path.Combine(_folder, "feed");
-        var packed = await Dotnet(RuleIndex.Root(),
-            $"pack src/Coyote -o \"{feed}\" --artifacts-path \"{Path.Combine(_folder, "artifacts")}\"");
-        Assert.True(Directory.Exists(feed), packed);
-        var package = Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(feed, "*.nupkg")));
-        _properties["PackedVersion"] = package["Reference.Coyote.".Length..];
-        _properties["RestoreAdditionalProjectSources"] = feed;
-
-        // The machine's cache would keep this build of the package, and give it to the next test.
-        _properties["RestorePackagesPath"] = Path.Combine(_folder, "packages");
-        _properties["RestoreAdditionalProjectFallbackFolders"] = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget/packages");
-    }
-
-    private void CopyCases()
-    {
-        foreach (var project in Directory.GetDirectories(Path.Combine(RuleIndex.Root(), "tests/coyote")))
-        {
-            var copy = Directory.CreateDirectory(Path.Combine(_folder, Path.GetFileName(project))).FullName;
-            foreach (var file in Directory.GetFiles(project))
-                File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
-        }
-    }
-
-    private async Task<string> Dotnet(string folder, string arguments)
-    {
-        var start = new ProcessStartInfo("dotnet", arguments)
-        {
-            WorkingDirectory = folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            // A build node that outlives its build would keep the output open.
-            Environment = { ["MSBUILDDISABLENODEREUSE"] = "1", ["DOTNET_CLI_UI_LANGUAGE"] = "en" },
-        };
-        foreach (var (name, value) in _properties) start.Environment[name] = value;
-        using var dotnet = Process.Start(start)!;
-        var output = await Task.WhenAll(dotnet.StandardOutput.ReadToEndAsync(), dotnet.StandardError.ReadToEndAsync());
-        await dotnet.WaitForExitAsync();
-        return string.Concat(output);
     }
 }

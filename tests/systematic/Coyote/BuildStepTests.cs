@@ -1,0 +1,105 @@
+using System.Text.RegularExpressions;
+using Reference.Systematic.Architecture;
+
+namespace Reference.Systematic.Coyote;
+
+/// <summary>The package's build step in the ways in which a user may arrange a project. The one test of
+/// <c>tests/coyote/Setups</c> fails only if it is explored.</summary>
+[Trait("Tier", "Nightly")]
+public sealed class BuildStepTests : PackageUser
+{
+    private const string Explored = @"(?s)Coyote's run \S+ failed.*a deposit is lost.*Failed: +1,";
+    private const string Original = "The balance is 1, and Bank is original.";
+
+    [Fact]
+    public async Task UnderCoyote_fails_the_build_where_it_cannot_act()
+    {
+        await Install();
+
+        await Refuses("TUnit", "COYOTE2: .* on Setups.Deposits.No_deposit_is_lost, which is no test of xunit");
+        await Refuses("XunitAot", "COYOTE2: .* xunit's packages for AOT");
+        await Refuses("Skipped", "COYOTE2: .* Setups.dll isn't rewritten");
+        await Refuses("SkippedHelper", "COYOTE2: .* Helper.dll isn't rewritten");
+        await Refuses("NoBuildAssets", "COYOTE3: .* without the build step");
+        await Refuses("Net8", "COYOTE4: .* Setups targets net8.0");
+
+        var misplaced = Regex.Matches(await Run("Misplaced", "build Setups"), @"can't act on (\S+),");
+        Assert.Equal(["Setups.Misplaced.NoTest", "Setups.Misplaced/Fixture"],
+            misplaced.Select(match => match.Groups[1].Value).Distinct());
+
+        async Task Refuses(string setup, string error) => Shows($"error {error}", await Run(setup, "build Setups"));
+    }
+
+    [Fact]
+    public async Task A_helper_project_brings_the_build_step_to_tests_but_not_to_an_application()
+    {
+        await Install();
+
+        Shows(Explored, await Run("Helper", "test Setups"));
+        Shows(Original, await Run("Helper", "run --project Till"));
+    }
+
+    [Fact]
+    public async Task Published_tests_are_explored_or_refused()
+    {
+        await Install();
+
+        await Run("Plain", "publish Setups -o tests");
+        Shows(Explored, await Run("Plain", "test tests/Setups.dll"));
+
+        Shows("error COYOTE2: .* other projects share that folder", await Run("Plain", "publish All.slnx -o all"));
+        Shows(Original, await Run("Plain", "all/Till.dll"));
+    }
+
+    [Fact]
+    public async Task An_application_that_shares_the_output_folder_keeps_its_libraries()
+    {
+        await Install();
+
+        Shows("error COYOTE5: .* libraries of .*Bank", await Run("Plain", "build All.slnx -o all"));
+        Shows(Original, await Run("Plain", "all/Till.dll"));
+        Shows("error COYOTE5: .* libraries of Till", await Run("Plain", "build Setups -o all"));
+        Shows(Explored, await Run("Plain", "test Setups -o alone"));
+    }
+
+    [Fact]
+    public async Task Collecting_coverage_gives_a_warning()
+    {
+        await Install();
+
+        Assert.DoesNotContain("COYOTE6", await Run("Plain", "test Setups"), StringComparison.Ordinal);
+        Shows("warning COYOTE6", await Run("Plain", "test Setups --no-build --collect \"XPlat Code Coverage\""));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_cases_get_the_same_verdicts_on_dotnet_11(bool rewritesOn11)
+    {
+        var runtime = Path.Combine(RuleIndex.Root(), "artifacts/dotnet11");
+        Assert.True(Directory.Exists(runtime), "Run .ci/install nightly.");
+        await Install();
+
+        // The build step runs on the first dotnet of the PATH, and rewrites the libraries of that runtime.
+        _properties["DOTNET_ROLL_FORWARD"] = "Major";
+        if (rewritesOn11) _properties["PATH"] = $"{runtime}:{Environment.GetEnvironmentVariable("PATH")}";
+        var verdicts = await Dotnet(_folder, $"test Cases -- RunConfiguration.DotNetHostPath=\"{runtime}/dotnet\"");
+        Shows(@"Failed: +1, Passed: +\d\d+, Skipped: +0", verdicts);
+        Shows("Failed Cases.Replayed.No_deposit_is_lost", verdicts);
+    }
+
+    private static void Shows(string pattern, string output) => Assert.True(Regex.IsMatch(output, pattern), output);
+
+    private async Task Install()
+    {
+        await Pack();
+        CopyCases();
+        string[] projects = ["Setups", "Till", "Bank"];
+        await File.WriteAllTextAsync(Path.Combine(_folder, "All.slnx"),
+            $"<Solution>{string.Concat(projects.Select(it => $"<Project Path='{it}/{it}.csproj' />"))}</Solution>");
+    }
+
+    private Task<string> Run(string setup, string arguments)
+    {
+        _properties["Setup"] = setup;
+        return Dotnet(_folder, arguments);
+    }
+}
