@@ -10,6 +10,7 @@ namespace Reference.Coyote.Runs;
 /// the start.</summary>
 internal static partial class DotNetInternals
 {
+    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
     private const string Holder = "m_contingentProperties.m_exceptionsHolder";
     private const string LocalQueueName = "System.Threading.ThreadPoolWorkQueue+WorkStealingQueue";
     private const string LoopWorker = "System.Threading.Tasks.TaskReplicator+Replica, System.Threading.Tasks.Parallel";
@@ -84,11 +85,12 @@ internal static partial class DotNetInternals
         : null;
 
     /// <summary>Returns the task or source that a boxed <c>ValueTask</c> wraps.</summary>
-    public static object? InnerOf(object valueTask) => Field(valueTask.GetType(), Inner).GetValue(valueTask);
+    public static object? InnerOf(object valueTask) =>
+        valueTask.GetType().GetField(Inner, Private)!.GetValue(valueTask);
 
     /// <summary>Returns null unless <c>AsTask</c> has made this task from the source of a <c>ValueTask</c>.</summary>
     public static FieldInfo? SourceFieldOf(object task) =>
-        SourceTasks.Any(task.GetType().HasSameMetadataDefinitionAs) ? Field(task.GetType(), Source) : null;
+        SourceTasks.Any(task.GetType().HasSameMetadataDefinitionAs) ? task.GetType().GetField(Source, Private) : null;
 
     /// <summary>Returns null unless this is the task or source of an async method.</summary>
     public static FieldInfo? MachineFieldOf(object task) => task.GetType().GetField(Machine);
