@@ -145,6 +145,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         long mostLines = 0, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null,
         Func<bool>? isLate = null)
     {
+        Privates.Check();
         var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
         configure?.Invoke(configuration);
         if (mostSteps is { } most) configuration.WithMaxSchedulingSteps(most, most);
@@ -163,8 +164,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         });
         using var engine = create(first.ApplyTo(configuration, runs));
         Steering.Install(engine, drawsValues: decider is not null);
-        if (configuration.VerbosityLevel <= VerbosityLevel.Error
-            && Internals.Member(configuration, "IsConsoleLoggingEnabled") is false)
+        if (configuration.VerbosityLevel <= VerbosityLevel.Error && !Internals.LogsToConsole(configuration))
             engine.SetLogger(new TextWriterLogger(TextWriter.Null, VerbosityLevel.None));
         engine.RegisterStartIterationCallBack(index => (plan, _last) =
             (isSample ? _planner.Complete(first with { Seed = first.Seed + index }, _last) : first, null));

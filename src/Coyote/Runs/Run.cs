@@ -28,17 +28,15 @@ internal sealed class Run
         if (plan is { IsFirstEdition: false, IsExhaustive: false, Detours: null }) Strategy = Strategy.Of(plan);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
-        if ((plan.HasClock || !plan.IsFirstEdition) && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
+        if ((plan.HasClock || !plan.IsFirstEdition) && !AllowsUncontrolledThreads(ConfigurationOf(runtime)))
         {
             Clock = new(runtime, Story, new(plan.Spins), new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
-                IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
+                AllowsUncontrolledData(ConfigurationOf(runtime)) ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
         Faults = new(this);
         if (Clock is not null && !plan.IsFirstEdition) ForeignCalls = new(this);
         EscapedExceptions.Install();
         runtime.OnFailure += failure => Fail(failure.Message);
-
-        bool IsSet(string setting) => Member(ConfigurationOf(runtime), setting) is true;
     }
 
     /// <summary>Comes before the next run, and on no thread of this one. Those may still be unwinding.</summary>
@@ -189,7 +187,7 @@ internal sealed class Run
         if (OperationOfThread is null) return null;
         var runtime = RuntimeProvider.Current;
         if (!Started.TryGetValue(runtime, out _ofThread) && IsRunning(runtime)
-            && $"{Member(runtime, "SchedulingPolicy")}" == "Interleaving"
+            && $"{PolicyOf(runtime)}" == "Interleaving"
             && Starters.TryGetValue(ConfigurationOf(runtime), out var start))
             Started.Add(runtime, _ofThread = start(runtime));
         LocalQueue.Use(_ofThread?.ForeignCalls?.Queue);

@@ -13,12 +13,6 @@ internal sealed class Workers : IDisposable
 {
     private const int MostWorkers = 256, ShortRunMs = 100;
 
-    private static readonly string[] Unsuitable =
-    [
-        "IsPartiallyControlledConcurrencyAllowed", "IsSystematicFuzzingEnabled", "IsSystematicFuzzingFallbackEnabled",
-        "TestingTimeout",
-    ];
-
     private static readonly ConditionalWeakTable<Configuration, Workers> Configured = [];
     private static readonly ConcurrentStack<Workers> Unused = [];
     private static long _lastId;
@@ -34,7 +28,8 @@ internal sealed class Workers : IDisposable
     /// </summary>
     public static Workers? RentFor(Configuration configuration)
     {
-        if (Unsuitable.Any(setting => Member(configuration, setting) is true or > 0)) return null;
+        if (AllowsUncontrolledThreads(configuration) || Fuzzes(configuration) || FallsBackOnFuzzing(configuration)
+            || TimeoutOf(configuration) > 0) return null;
         var workers = Unused.TryPop(out var unused) ? unused : new();
         Configured.Add(configuration, workers);
         return workers;

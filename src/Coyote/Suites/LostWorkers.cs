@@ -1,9 +1,9 @@
-using System.Collections;
 using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
 using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.DotNetInternals;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Suites;
@@ -63,12 +63,12 @@ internal sealed class LostWorkers(string test)
 
     /// <summary>A body is a delegate or the task of an async method.</summary>
     private static IEnumerable<(object Body, bool HasEnded)> BodiesOf(Run run) =>
-        ((IDictionary)Member(run.Runtime, "ControlledTasks")!).Keys.Cast<Task>()
+        TasksOf(run.Runtime).Keys.Cast<Task>()
             .Select(task => (ActionOf(task) is { Target: not Task } action ? action : (object)task, task.IsCompleted))
             .Concat(run.Threads.Select(thread => ((object)thread.Body, HasEnded(thread.Operation))));
 
     private static MemberInfo? CodeOf(object body) =>
-        body is Delegate action ? action.Method : body.GetType().GetField("StateMachine")?.FieldType;
+        body is Delegate action ? action.Method : MachineFieldOf(body)?.FieldType;
 
     /// <summary>Finds <c>this</c>, or else the closure. Code that works on neither, and has no parameters, can only
     /// use static fields, so its owner is something that never dies.</summary>
@@ -76,7 +76,7 @@ internal sealed class LostWorkers(string test)
     {
         null => null,
         Delegate action => OwnerOf(action.Target) ?? action.Method.DeclaringType,
-        Task => OwnerOf(Member(body, "StateMachine")),
+        Task => OwnerOf(MachineFieldOf(body)?.GetValue(body)),
         _ when body.GetType().GetField("<>4__this") is { } outer => OwnerOf(outer.GetValue(body)),
         IAsyncStateMachine when body.GetType().GetFields().All(field => field.Name is ['<', ..]) => body.GetType(),
         _ => body,
@@ -89,7 +89,4 @@ internal sealed class LostWorkers(string test)
         { IsGenericType: true } generic => generic.GetGenericTypeDefinition(),
         var type => type,
     };
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_action")]
-    private static extern ref Delegate? ActionOf(Task task);
 }

@@ -24,7 +24,7 @@ internal static class Probe
     public static void WaitForRealThreads()
     {
         var (run, waits) = (Run.Current!, 0);
-        var runtimeLock = Internals.Member(run.Runtime, "RuntimeLock")!;
+        var runtimeLock = Internals.LockOf(run.Runtime);
         BeforeEachStep(() =>
         {
             if (waits < FirstWaitMs && run.Clock!.AllWait) Monitor.Wait(runtimeLock, FirstWaitMs / ++waits);

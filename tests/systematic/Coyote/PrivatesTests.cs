@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Reference.Coyote.Runs;
+using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Coyote;
 
@@ -15,6 +16,12 @@ public class PrivatesTests
     [Theory, InlineData(typeof(WithAccessor)), InlineData(typeof(WithGenericAccessor)), InlineData(typeof(WithReader))]
     public void A_missing_member_is_refused_by_name(Type list) =>
         Assert.Contains("_gone", Privates.RefusalOf(list), StringComparison.Ordinal);
+
+    [Fact]
+    public void Only_the_checked_lists_have_an_UnsafeAccessor() => Assert.DoesNotContain(
+        Structure.Sources(RuleIndex.Root(), "src/Coyote"),
+        file => !Path.GetFileName(file).Contains("Internals", StringComparison.Ordinal)
+            && File.ReadAllText(file).Contains("[UnsafeAccessor(", StringComparison.Ordinal));
 
     private static class WithAccessor
     {
