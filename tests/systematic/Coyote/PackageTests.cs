@@ -15,6 +15,7 @@ public sealed class PackageTests : PackageUser
         var verdicts = await Dotnet(cases, "test");
         Assert.True(Regex.IsMatch(verdicts, @"Failed: +1, Passed: +\d\d+, Skipped: +0"), verdicts);
         Assert.Contains("Failed Cases.Replayed.No_deposit_is_lost", verdicts, StringComparison.Ordinal);
+        Assert.Matches(@"Coyote: \d\d+ explored, \d\d+ in every schedule", verdicts);
         Assert.DoesNotContain("in run 1.", verdicts, StringComparison.Ordinal);
 
         var stamp = Path.Combine(cases, "obj/Debug/net10.0/rewritten/rewritten.stamp");
