@@ -88,7 +88,8 @@ internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : Test
     {
         var interceptor = new Interceptor(Cluster, this, process.SkippingClock, Log);
         var node = process.OpenNode(Settings, Cluster.Id, settings =>
-            new KafkaBroker(settings, process.Network, process.Disk, process.Clock, process.Log, BrokerObservers.None)
+            new KafkaBroker(settings, process.Network, process.Disk, process.Clock, process.Log,
+                Cluster.Options.BrokerObservers?.Invoke(settings) ?? BrokerObservers.None)
             {
                 GroupClock = process.CoordinatorClock,
                 Intercept = interceptor.Around,

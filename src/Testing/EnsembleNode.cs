@@ -18,7 +18,8 @@ internal sealed class EnsembleNode(Surroundings cluster, int id, Port port, ZooK
     {
         process.Network.ObserveClient = sessions.NewObserver;
         var settings = Settings with { DataDir = process.Disk.Root };
-        var server = EnsembleServer.Open(settings, process.Network, process.Disk, process.Clock, process.Log);
+        var server = EnsembleServer.Open(settings, process.Network, process.Disk, process.Clock, process.Log,
+            Cluster.Options.EnsembleHooks?.Invoke(settings));
         var running = server.RunAsync();
         Adopt(process, running, () => _started = new(server, running));
         return Task.CompletedTask;

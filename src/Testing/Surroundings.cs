@@ -15,6 +15,8 @@ internal sealed class Surroundings(TestClusterOptions options, Action<TestServer
     private readonly long _startMs = SystemClock.Instance.NowMs;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public TestClusterOptions Options => options;
+
     public List<BrokerNode> Brokers { get; } = [];
 
     /// <summary>A combined node is among these and among the brokers.</summary>

@@ -1,3 +1,8 @@
+using Reference.Broker;
+using Reference.Broker.Settings;
+using Reference.Ensemble;
+using Reference.Ensemble.Settings;
+
 namespace Reference.Testing;
 
 /// <summary>Describes a <see cref="TestCluster"/>. The cluster reads the options once, when it starts.</summary>
@@ -41,4 +46,10 @@ public sealed class TestClusterOptions
     /// <summary>How long each of the cluster's methods waits before it throws a <see cref="TimeoutException"/>. The
     /// default is 30 seconds.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Shows each step of a broker's cores to an observer.</summary>
+    internal Func<BrokerSettings, BrokerObservers>? BrokerObservers { get; init; }
+
+    /// <summary>Does the same for an ensemble server.</summary>
+    internal Func<EnsembleSettings, EnsembleTestHooks>? EnsembleHooks { get; init; }
 }

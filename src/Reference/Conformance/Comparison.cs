@@ -3,28 +3,30 @@ using Reference.Checking;
 
 namespace Reference.Conformance;
 
+/// <summary>A conversation that has run to its end, or until a difference or an omission.</summary>
+internal sealed record Played(Script Script, int Answers, bool HasParted, Omission? Omission);
+
 /// <summary>Searches for differences between two servers, and shrinks them.</summary>
 /// <remarks>A server may finish some work after it has answered, so a hurried client can see differences that are
 /// only timing. One counts if it comes again with pauses between the requests, and again with longer ones.</remarks>
-internal sealed class Comparison(ServerPair pair, int parallel)
+internal sealed class Comparison(Protocol protocol, ServerPair pair, int parallel)
 {
     private const int LongestForPairs = 6, Guesses = 2;
 
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(15), Slowest = TimeSpan.FromMilliseconds(150);
 
     private readonly ConcurrentDictionary<string, Case> _shortest = [], _departures = [];
-    private readonly ConcurrentDictionary<string, bool> _begun = [];
+    private readonly ConcurrentDictionary<string, bool> _begun = [], _finished = [];
+    private readonly ConcurrentBag<Played> _played = [];
     private readonly ConcurrentBag<Case> _last = [];
-    private int _conversations, _answers, _unrepeated;
+    private int _unrepeated;
 
     /// <summary>Gets the other server's transcripts, if they are wanted.</summary>
     public Recording? Recording { get; init; }
 
     public bool Shrinks { get; init; }
 
-    public int Conversations => _conversations;
-
-    public int Answers => _answers;
+    public List<Played> Conversations => [.. _played];
 
     /// <summary>How often a difference didn't come again.</summary>
     public int Unrepeated => _unrepeated;
@@ -32,8 +34,18 @@ internal sealed class Comparison(ServerPair pair, int parallel)
     /// <summary>Whether the other server has stopped answering at all.</summary>
     public bool IsDown { get; private set; }
 
+    /// <summary>The most severe come first.</summary>
     public List<Case> Differences =>
-        [.. _shortest.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
+    [
+        .. _shortest.Values.OrderBy(one => protocol.SeverityOf(one.Difference))
+            .ThenBy(one => one.Difference.Signature, StringComparer.Ordinal),
+    ];
+
+    /// <summary>The differences, but only one for an answer that differs in several fields.</summary>
+    public List<Case> Findings => [.. Differences.DistinctBy(one => ($"{one.Script}", one.Difference.Before.Length))];
+
+    /// <summary>Whether there was time to shrink a difference fully, and to repeat it with long pauses.</summary>
+    public bool HasFinished(Case one) => _finished.ContainsKey(one.Difference.Signature);
 
     /// <summary>The requests that got no answer when the server went down. One of them may be the cause.</summary>
     public List<Case> LastRequests => _last.Where(one => !one.Difference.IsOfPreparation).ToList() is [_, ..] sent
@@ -58,13 +70,9 @@ internal sealed class Comparison(ServerPair pair, int parallel)
                     if (_begun.TryAdd(one.Difference.Signature, true)) Keep(await ShrinkAsync(one, Guesses, stop));
                 }
             }
-            // Timing can look like a departure too.
-            if (!IsDown && Recording is null && trial.Explained.Any(one => !_departures.ContainsKey(RowOf(one))))
-                trial = await TryAsync(script, Slow, stop);
             foreach (var one in trial.Explained)
                 _departures.AddOrUpdate(RowOf(one), one, (_, old) => Shorter(old, one));
-            Interlocked.Increment(ref _conversations);
-            Interlocked.Add(ref _answers, trial.Theirs.Count(exchange => !exchange.IsWaiting));
+            _played.Add(new(script, trial.Theirs.Count(one => !one.IsWaiting), trial.HasParted, trial.Omission));
             lock (_shortest) Recording?.Conversations.Add(script.Number, trial.Theirs);
         }, stop);
 
@@ -74,24 +82,16 @@ internal sealed class Comparison(ServerPair pair, int parallel)
         EachAsync(Differences.OrderBy(one => one.Difference.Field == ""), advance, async found =>
         {
             var shrunk = await ShrinkAsync(found, int.MaxValue, enough);
+            var isShrunk = !Shrinks || !enough.IsCancellationRequested;
             foreach (var one in new[] { shrunk, found }.Distinct())
             {
                 if (IsDown || (await TryAsync(one.Script, Slowest, stop)).Like(one) is not { } again) continue;
                 _shortest[found.Difference.Signature] = again;
+                if (isShrunk) _finished[found.Difference.Signature] = true;
                 return;
             }
             if (IsDown || found.Difference.Their.IsBroken) return;
             _shortest.TryRemove(found.Difference.Signature, out _);
-            Interlocked.Increment(ref _unrepeated);
-        }, stop);
-
-    /// <summary>Drops the departures that were timing.</summary>
-    public Task ConfirmDeparturesAsync(CancellationToken stop) =>
-        EachAsync(Shrinks ? Departures : [], () => { }, async found =>
-        {
-            var again = await TryAsync(found.Script, Slowest, stop);
-            if (IsDown || again.Explained.Any(one => RowOf(one) == RowOf(found))) return;
-            _departures.TryRemove(RowOf(found), out _);
             Interlocked.Increment(ref _unrepeated);
         }, stop);
 

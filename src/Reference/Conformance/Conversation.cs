@@ -11,7 +11,13 @@ namespace Reference.Conformance;
 /// <param name="Expected">The other server's transcript, if that has run first.</param>
 /// <param name="Stop">Ends the run, but not its cleaning up.</param>
 internal sealed record Run(Endpoint Server, Script Script, string Prefix, TimeSpan Pause,
-    ImmutableArray<Exchange>? Expected, CancellationToken Stop);
+    ImmutableArray<Exchange>? Expected, CancellationToken Stop)
+{
+    /// <summary>The run ends after this many exchanges.</summary>
+    public int Length { get; init; } = int.MaxValue;
+
+    public RuleWitness? Witness { get; init; }
+}
 
 /// <summary>Plays some clients of one server, and writes the transcript. Their requests depend only on the script and
 /// on the answers so far, so two servers get the same ones for as long as they agree.</summary>
@@ -74,7 +80,9 @@ internal abstract class Conversation(Run run)
     {
         var (expected, exchange) = (Expected, new Exchange(_step, kind, api, request, answer));
         _transcript.Add(exchange);
+        run.Witness?.Answered();
         if (run.Expected is not null && expected?.HasEffectOf(exchange) != true) throw new ConversationEnded();
+        if (_transcript.Count == run.Length) throw new ConversationEnded();
         return Task.Delay(kind == ExchangeKind.Write ? run.Pause : TimeSpan.Zero, run.Stop);
     }
 

@@ -29,13 +29,6 @@ internal sealed record Difference(
 
     public int Requests => Before.Append(Our).Count(exchange => exchange.Kind != ExchangeKind.Arrival);
 
-    public bool Sent(string text) => Their.Request.Contains(text, StringComparison.Ordinal);
-
-    /// <summary>Whether our answer has this text.</summary>
-    public bool Gave(string text) => Exchange.Text(Our.Answer).Contains(text, StringComparison.Ordinal);
-
-    public bool Follows(string api, params string[] texts) => Before.Any(one => one.Shows(api, texts));
-
     /// <summary>Compares two transcripts, which end where the servers' states have parted.</summary>
     public static IEnumerable<Difference> Between(ImmutableArray<Exchange> ours, ImmutableArray<Exchange> theirs)
     {
@@ -49,14 +42,17 @@ internal sealed record Difference(
                     yield return new(ours[..i], their with { Answer = Answered }, their, "", Answered, Brief(their));
                 yield break;
             }
-            List<Difference> found = our.Answer is JsonValue || their.Answer is JsonValue
-                ? [new(ours[..i], our, their, "", Brief(our), Brief(their))]
-                : [.. Fields("", our.Answer, their.Answer).Select(field =>
-                    new Difference(ours[..i], our, their, field.Path.TrimStart('.'), field.Ours, field.Theirs))];
-            found.RemoveAll(one => one.Field == "" && one.Ours == one.Theirs);
+            var found = In(ours[..i], our, their);
             foreach (var one in found.Find(one => one.IsOfError) is { } error ? [error] : found) yield return one;
         }
     }
+
+    /// <summary>Compares two answers to one request.</summary>
+    public static List<Difference> In(ImmutableArray<Exchange> before, Exchange our, Exchange their) =>
+        our.Answer is not JsonValue && their.Answer is not JsonValue
+            ? [.. Fields("", our.Answer, their.Answer).Select(field =>
+                new Difference(before, our, their, field.Path.TrimStart('.'), field.Ours, field.Theirs))]
+            : Brief(our) == Brief(their) ? [] : [new(before, our, their, "", Brief(our), Brief(their))];
 
     private static string Brief(Exchange exchange) => exchange.Answer is JsonValue why ? $"{why}" : Answered;
 

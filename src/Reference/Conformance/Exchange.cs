@@ -41,6 +41,23 @@ internal sealed record Exchange(int Step, ExchangeKind Kind, string Api, string 
 
     public bool MayHaveChanged => Kind == ExchangeKind.Write && !Failures(Answer).Any();
 
+    public bool HasSucceeded => Answer is JsonObject && !Failures(Answer).Any();
+
+    public bool Sent(string text) => Request.Contains(text, StringComparison.Ordinal);
+
+    public bool Gave(string text) => Text(Answer).Contains(text, StringComparison.Ordinal);
+
+    /// <summary>Whether any part of the answer has one of these errors.</summary>
+    public bool Fails(params string[] errors) => ObjectsOf(Answer).Any(one => errors.Contains($"{one[Error]}"));
+
+    /// <summary>Returns the first value that the request gives a field, up to a blank or a closing brace.</summary>
+    public string? Field(string name) => Request.Split(' ', '{', '}')
+        .FirstOrDefault(word => word.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..];
+
+    /// <summary>Returns the first value that the answer gives a field, at any depth.</summary>
+    public string? Answered(string name) =>
+        ObjectsOf(Answer).Select(one => one[name]).OfType<JsonNode>().Select(Text).FirstOrDefault();
+
     /// <summary>Whether this is a request of the API that has all these texts, in itself or in its answer.</summary>
     public bool Shows(string api, params string[] texts) =>
         Api == api && texts.All($"{Request} {Text(Answer)}".Contains);
@@ -66,10 +83,15 @@ internal sealed record Exchange(int Step, ExchangeKind Kind, string Api, string 
         _ => $"{node}" is { Length: > 0 } text ? text : "\"\"",
     };
 
-    private static IEnumerable<string> Failures(JsonNode? node) => node switch
+    public static JsonObject Refusal(string error) => new() { [Error] = error };
+
+    public static IEnumerable<JsonObject> ObjectsOf(JsonNode? node) => node switch
     {
-        JsonObject fields => fields.SelectMany(one => one.Key == Error ? [fields.GetPath()] : Failures(one.Value)),
-        JsonArray items => items.SelectMany(Failures),
+        JsonObject fields => fields.SelectMany(one => ObjectsOf(one.Value)).Prepend(fields),
+        JsonArray items => items.SelectMany(ObjectsOf),
         _ => [],
     };
+
+    private static IEnumerable<string> Failures(JsonNode node) =>
+        ObjectsOf(node).Where(one => one.ContainsKey(Error)).Select(one => one.GetPath());
 }

@@ -17,13 +17,6 @@ internal sealed record Endpoint(INetwork Network, string Host, int Port, TimeSpa
 internal sealed record Survey(
     Dictionary<string, string> Offers, Dictionary<string, string> Settings, List<string> Notes);
 
-/// <summary>Recognizes a difference that spec/departures.md explains.</summary>
-/// <param name="Rule">A rule that the row names.</param>
-/// <param name="Topic">The row's first cell.</param>
-/// <param name="Explains">Must be narrow, or it hides other differences.</param>
-/// <param name="ChangesState">Whether the rest of the conversation can't be compared.</param>
-internal sealed record Departure(string Rule, string Topic, Func<Difference, bool> Explains, bool ChangesState = false);
-
 /// <summary>What a comparison needs to know about Kafka or ZooKeeper.</summary>
 internal abstract class Protocol
 {
@@ -34,6 +27,13 @@ internal abstract class Protocol
 
     public abstract ImmutableArray<Departure> Departures { get; }
 
+    public abstract ImmutableArray<Omission> Omissions { get; }
+
+    /// <summary>The values that our server has for the settings of a survey if nobody sets them.</summary>
+    public abstract Dictionary<string, string> Defaults { get; }
+
+    public string ThemeOf(Script script) => Themes[script.Number % Themes.Length];
+
     /// <summary>Makes one harmless request.</summary>
     /// <exception cref="IOException">The server is down, or speaks another protocol.</exception>
     /// <exception cref="TimeoutException">It doesn't answer.</exception>
@@ -42,12 +42,37 @@ internal abstract class Protocol
     /// <inheritdoc cref="PingAsync" path="/exception"/>
     public abstract Task<Survey> SurveyAsync(Run run);
 
+    /// <summary>Returns what two servers both offer, with the settings of the first.</summary>
+    public Survey Common(Survey first, Survey second) => first with
+    {
+        Offers = (from offer in first.Offers
+                  where second.Offers.ContainsKey(offer.Key)
+                  let common = Common(offer.Value, second.Offers[offer.Key])
+                  where common is not null
+                  select KeyValuePair.Create(offer.Key, common)).ToDictionary(),
+    };
+
     /// <summary>Starts our server, and returns it with its address.</summary>
-    public abstract Task<(TestCluster Cluster, string Address)> StartOursAsync(Survey survey);
+    public abstract Task<(TestCluster Cluster, string Address)> StartOursAsync(
+        Survey survey, RuleWitness? witness = null);
 
     public abstract Conversation Begin(Run run, Survey survey);
 
-    /// <summary>Returns the rules that may decide our answer, the most general first. A name without a number stands
-    /// for all its rules.</summary>
-    public abstract string[] RulesOf(Difference difference);
+    public Severity SeverityOf(Difference difference) => difference switch
+    {
+        { Their.IsLost: true } => Severity.MissingAnswer,
+        _ when IsOfData(difference) => Severity.WrongOrLostData,
+        { IsOfError: true, Theirs: Difference.NoError } => Severity.WrongSuccess,
+        { Field: "" } => Severity.MissingAnswer,
+        _ => difference.IsOfError ? Severity.OtherError : Severity.OtherField,
+    };
+
+    /// <summary>Whether a client would read other data, or miss some.</summary>
+    protected abstract bool IsOfData(Difference difference);
+
+    /// <summary>Returns what two offers of one request share, or null.</summary>
+    protected virtual string? Common(string first, string second) => first;
 }
+
+/// <summary>The order of a report.</summary>
+internal enum Severity { WrongOrLostData, WrongSuccess, MissingAnswer, OtherError, OtherField }

@@ -23,7 +23,8 @@ public sealed class KafkaConformance : IDisposable
 
     [Fact]
     public void Each_departure_that_conform_knows_has_a_row_in_the_spec() => Assert.All(
-        KafkaDepartures.All.AddRange(new ZooKeeperProtocol().Departures),
+        new Protocol[] { new KafkaProtocol(), new ZooKeeperProtocol() }
+            .SelectMany(protocol => protocol.Departures.Concat<DepartureRow>(protocol.Omissions)),
         departure => Assert.NotEmpty(ConformReport.RowOf(departure).Here));
 
     [Theory]
@@ -71,6 +72,66 @@ public sealed class KafkaConformance : IDisposable
         Assert.Equal($"{found["conversation"]}", $"{again["conversation"]}");
 
         static JsonNode Only(JsonNode report) => Assert.Single(report["differences"]!.AsArray())!;
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task The_report_begins_with_wrong_data_and_cites_the_rule_that_has_answered()
+    {
+        var all = Recording.Load(Installed.InRepository("tests/integration/Conformance/kafka-4.3.json.gz"));
+        var spoilt = all with { Conversations = [] };
+        Spoil("CreateTopics", "Name=", one => one[Exchange.Error] = "POLICY_VIOLATION");
+        Spoil("EndTxn", "Error=INVALID_TXN_STATE", one => one.Clear());
+        Spoil("Produce", "BaseOffset=0", one => one["Topics"]![0]!["Partitions"]![0]!["BaseOffset"] = "7");
+        spoilt.Save(_folder.At("spoilt.json.gz"));
+
+        var report = await ConformAsync(ExitCodes.Failure, _folder.At("spoilt.json.gz"), Patience);
+
+        var differences = report["differences"]!.AsArray();
+        Assert.Equal(["Produce wrong-or-lost-data", "EndTxn wrong-success", "CreateTopics other-error"],
+            differences.Select(one => $"{one!["api"]} {one["severity"]}"));
+        Assert.Equal("TXN-END-1", $"{differences[1]!["rule"]}");
+        Assert.Equal("log.message.timestamp.after.max.ms", $"{Assert.Single(report["settings"]!.AsArray())!["name"]}");
+
+        // Adds the conversation that has such an exchange soonest, up to there.
+        void Spoil(string api, string text, Action<JsonObject> change)
+        {
+            var (number, transcript, at) = all.Conversations.Where(one => !spoilt.Conversations.ContainsKey(one.Key))
+                .SelectMany(one => one.Value.Index().Where(exchange => exchange.Item.Shows(api, text)),
+                    (one, exchange) => (one.Key, one.Value, exchange.Index)).MinBy(one => one.Index);
+            change(transcript[at].Answer.AsObject());
+            spoilt.Conversations[number] = transcript[..(at + 1)];
+        }
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task The_report_says_how_many_conversations_of_each_theme_it_had_no_time_for()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
+        var json = _folder.At("report.json");
+
+        var ran = await Installed.Run(ClusterProcess.OwnProgram, "", "conform", cluster.BootstrapServers,
+            "--conversations", "90000", "--seconds", "2", "--timeout", "60", "--json", json);
+
+        Assert.Contains("conversations to have", ran.StandardOutput, StringComparison.Ordinal);
+        var themes = JsonNode.Parse(await File.ReadAllTextAsync(json))!["coverage"]!["themes"]!.AsArray();
+        Assert.Equal(new KafkaProtocol().Themes, themes.Select(one => $"{one!["theme"]}"));
+        Assert.All(themes, one => Assert.InRange((int)one!["conversations"]!, 0, (int)one["planned"]! - 1));
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Against_uses_the_versions_that_both_servers_offer(bool isStandInOlder)
+    {
+        await using var older = await TestCluster.StartAsync(new() { Brokers = 1 });
+        await using var newer = await TestCluster.StartAsync(new() { Brokers = 1 });
+        older.LimitVersions(KafkaRequest.Produce, max: 7);
+        var (theirs, standIn) = isStandInOlder ? (newer, older) : (older, newer);
+
+        var report = await ConformAsync(ExitCodes.Success, theirs.BootstrapServers,
+            $"--against {standIn.BootstrapServers} --theme fetch-sessions --conversations 2 {Patience}");
+
+        Assert.InRange((int)report["answers"]!, 30, int.MaxValue);
     }
 
     [Fact, Trait("Tier", "Nightly")]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Reference.Checking;
 using Reference.Conformance;
 using Reference.Conformance.Kafka;
 using Reference.Conformance.ZooKeeper;
@@ -120,34 +121,51 @@ internal sealed class ConformCommand
         var spoken = recording?.Protocol ?? parsed.GetValue(_protocol);
         foreach (var protocol in Protocols.Where(one => one.Name == (spoken ?? one.Name)))
         {
-            if ((recording?.Survey ?? await SurveyAsync(protocol)) is not { } survey) continue;
-            var scripts = Scripts(parsed, protocol, seed, recording);
+            if ((recording?.Survey ?? await SurveyAsync(protocol, theirs!)) is not { } survey) continue;
+            var standIn = against is null ? null : await SurveyAsync(protocol, against)
+                ?? throw new UserError($"{_against.Name} {against} fails the first requests ({failures[^1]}). "
+                    + "Name a server of the same protocol.");
+            if (standIn is not null) survey = protocol.Common(survey, standIn);
+            var scripts = Scripts(parsed, protocol, seed, recording).ToList();
             var (cluster, own) = against is null ? await protocol.StartOursAsync(survey) : default;
             await using var started = cluster;
             var pair = new ServerPair(protocol, survey, prefix, against ?? EndpointAt(parsed, own, own, isOurs: true))
             {
                 Theirs = theirs,
                 Recording = recording,
-                Departures = against is null ? protocol.Departures : [],
+                HasStandIn = against is not null,
             };
             var file = parsed.GetValue(_record);
-            var comparison = new Comparison(pair, parsed.GetValue(_parallel) ?? 8)
+            var comparison = new Comparison(protocol, pair, parsed.GetValue(_parallel) ?? 8)
             {
                 Shrinks = recording is null && parsed.GetValue(_case) is null,
                 Recording = file is null ? null : new(Recording.CurrentFormat, protocol.Name, seed, survey, []),
             };
-            report.Begin(protocol, survey);
+            report.Begin(protocol, survey, standIn?.Settings ?? protocol.Defaults);
             await CompareAsync(parsed, comparison, scripts, isWhole: recording is not null, stop.Token);
             comparison.Recording?.Save(file!);
-            return report.End(protocol, survey, comparison, pair.HasLeftovers, stop.Token.IsCancellationRequested);
+            var rules = against is null && RuleWitness.IsSupported && !stop.Token.IsCancellationRequested
+                ? await CiteAsync(protocol, survey, comparison.Findings)
+                : null;
+            return report.End(new(protocol, survey, scripts, comparison, rules), pair.HasLeftovers,
+                stop.Token.IsCancellationRequested);
         }
         return report.EndUnanswered(failures);
 
-        async Task<Survey?> SurveyAsync(Protocol protocol)
+        async Task<Dictionary<Case, SpecRule?>> CiteAsync(Protocol protocol, Survey survey, List<Case> cases)
+        {
+            using var citing = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
+            var isLimited = SecondsOf(parsed, isWhole: recording is not null) is not null;
+            citing.CancelAfter((isLimited ? ConfirmingSeconds : ShrinkingSeconds) * 1000);
+            return await Citations.FindAsync(protocol, survey, prefix, cases, EmbeddedSpec.Rules(),
+                own => EndpointAt(parsed, own, own, isOurs: true), citing.Token);
+        }
+
+        async Task<Survey?> SurveyAsync(Protocol protocol, Endpoint server)
         {
             try
             {
-                return await protocol.SurveyAsync(new(theirs!, new(seed, 0), prefix, TimeSpan.Zero, null, default));
+                return await protocol.SurveyAsync(new(server, new(seed, 0), prefix, TimeSpan.Zero, null, default));
             }
             catch (Exception e) when (e is IOException or TimeoutException)
             {
@@ -157,24 +175,26 @@ internal sealed class ConformCommand
         }
     }
 
+    private int? SecondsOf(ParseResult parsed, bool isWhole) => parsed.GetValue(_seconds)
+        ?? (isWhole || parsed.GetValue(_case) is not null || parsed.GetValue(_conversations) is not null
+            ? null
+            : DefaultSeconds);
+
     private async Task CompareAsync(
-        ParseResult parsed, Comparison comparison, IEnumerable<Script> scripts, bool isWhole, CancellationToken stop)
+        ParseResult parsed, Comparison comparison, List<Script> scripts, bool isWhole, CancellationToken stop)
     {
-        var isCase = parsed.GetValue(_case) is not null;
-        var seconds = parsed.GetValue(_seconds)
-            ?? (isWhole || isCase || parsed.GetValue(_conversations) is not null ? null : DefaultSeconds);
+        var seconds = SecondsOf(parsed, isWhole);
         using var searching = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var shrinking = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var confirming = CancellationTokenSource.CreateLinkedTokenSource(stop);
         confirming.CancelAfter(seconds * 1000 + ConfirmingSeconds * 1000 ?? Timeout.Infinite);
         searching.CancelAfter(seconds * 500 ?? Timeout.Infinite);
         shrinking.CancelAfter(seconds * 1000 ?? Timeout.Infinite);
-        await WithProgressAsync("conversations", scripts.Count(),
+        await WithProgressAsync("conversations", scripts.Count,
             advance => comparison.SearchAsync(scripts, advance, searching.Token));
         if (seconds is null) shrinking.CancelAfter(ShrinkingSeconds * 1000);
         await WithProgressAsync("shrinking", comparison.Differences.Count,
             advance => comparison.ConfirmAsync(advance, shrinking.Token, confirming.Token));
-        await comparison.ConfirmDeparturesAsync(shrinking.Token);
     }
 
     private IEnumerable<Script> Scripts(ParseResult parsed, Protocol protocol, int seed, Recording? recording)
@@ -197,7 +217,7 @@ internal sealed class ConformCommand
         return (recording?.Conversations.Keys ?? Enumerable.Range(0, int.MaxValue))
             .Where(number => theme is null || themes[number % themes.Length] == theme)
             // The simple themes come first, in case a later one brings the server down.
-            .Take(count).Chunk(themes.Length * 10).SelectMany(some => some.OrderBy(number => number % themes.Length))
+            .Take(count).Chunk(themes.Length * 2).SelectMany(some => some.OrderBy(number => number % themes.Length))
             .Select(number => new Script(seed, number).Through(lastStep));
     }
 

@@ -1,9 +1,16 @@
 using System.Diagnostics;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Reference.Checking;
 using Reference.Conformance;
 
 namespace Reference.Commands;
+
+/// <summary>All that a comparison has brought.</summary>
+/// <param name="Planned">The conversations that it would have had with enough time.</param>
+/// <param name="Rules">The rule behind our answer to each case, or null if none was looked for.</param>
+internal sealed record ConformResult(
+    Protocol Protocol, Survey Survey, List<Script> Planned, Comparison Comparison, Dictionary<Case, SpecRule?>? Rules);
 
 /// <summary>Prints what <c>conform</c> has found, writes it as JSON, and chooses the exit code.</summary>
 /// <param name="address">The compared server.</param>
@@ -16,40 +23,49 @@ internal sealed class ConformReport(string address, string? against, string pref
     private const int Indent = 11, Width = 120, MaxLines = 6;
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly Lazy<ImmutableSortedDictionary<string, SpecRule>> _rules = new(EmbeddedSpec.Rules);
+    private readonly JsonArray _settings = [];
 
     private string Ours => against is null ? "ours" : "against";
 
     /// <summary>Returns what the original does and what we do, from spec/departures.md.</summary>
-    public static (string Original, string Here) RowOf(Departure departure) => EmbeddedSpec.Pages()
+    public static (string Original, string Here) RowOf(DepartureRow departure) => EmbeddedSpec.Pages()
         .Single(page => page.File == "spec/departures.md").Lines
         .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
         .Where(cells => cells is [_, var topic, var rules, _, _, _]
             && topic == departure.Topic && rules.Contains(departure.Rule, StringComparison.Ordinal))
         .Select(cells => (cells[3], cells[4])).Single();
 
-    public void Begin(Protocol protocol, Survey survey)
+    /// <param name="usual">The settings of the server that stands in for ours, or else our defaults.</param>
+    public void Begin(Protocol protocol, Survey survey, Dictionary<string, string> usual)
     {
         Screen.Line($"Comparing {address} ({protocol.Name}) with {against ?? "ours"}, under the prefix {prefix}");
         foreach (var note in survey.Notes) Print("note", note);
+        foreach (var (name, value) in survey.Settings.OrderBy(one => one.Key, StringComparer.Ordinal))
+        {
+            if (usual.GetValueOrDefault(name, value) is var other && other == value) continue;
+            Print("setting", $"{name}={value}, " + (against is null
+                ? $"which ours copies in place of its default {other}"
+                : $"but {against} has {other}"));
+            _settings.Add((JsonNode)new JsonObject { ["name"] = name, ["theirs"] = value, ["ours"] = other });
+        }
     }
 
-    public int End(Protocol protocol, Survey survey, Comparison comparison, bool hasLeftovers, bool isInterrupted)
+    public int End(ConformResult result, bool hasLeftovers, bool isInterrupted)
     {
-        var (last, departures) = (comparison.LastRequests, comparison.Departures);
-        // One answer can differ in several fields.
-        var answers = comparison.Differences.DistinctBy(one => ($"{one.Script}", one.Difference.Before.Length));
-        List<Case> differences = [.. answers, .. last];
+        var (protocol, survey, _, comparison, _) = result;
+        var (last, departures, played) = (comparison.LastRequests, comparison.Departures, comparison.Conversations);
+        var (differences, answers) = ((List<Case>)[.. comparison.Findings, .. last], played.Sum(one => one.Answers));
+        foreach (var (i, one) in differences.Index()) PrintDifference($"{i + 1} of {differences.Count}", one, result);
         foreach (var one in departures) PrintDeparture(one);
-        foreach (var (i, one) in differences.Index()) PrintDifference($"{i + 1} of {differences.Count}", one, protocol);
-        Screen.Line($"\n{comparison.Conversations:N0} conversations with {comparison.Answers:N0} answers in "
+        var coverage = PrintCoverage(result);
+        Screen.Line($"\n{played.Count:N0} conversations with {answers:N0} answers in "
             + $"{_clock.Elapsed.TotalSeconds:F0} s. Differences that went away with pauses: {comparison.Unrepeated}.");
         var failure = comparison.IsDown
             ? $"The server has gone down during {(last.Count == 1 ? "the last case" : $"the last {last.Count} cases")}"
                 + ", so not all are fully shrunk.\nStart it again to repeat them, or to compare another --theme.\n"
                 + "If they leave it up, the cause is an earlier request, such as one that set a timer: see its log."
             : isInterrupted ? "The comparison was interrupted, so a difference may be only timing."
-            : comparison.Answers == 0 ? "Nothing was compared. Allow more --seconds or --conversations."
+            : answers == 0 ? "Nothing was compared. Allow more --seconds or --conversations."
             : null;
         if (failure is not null) Screen.Line(failure, "bold red");
         if (hasLeftovers) Screen.Warn($"not all names that begin with {prefix} could be deleted");
@@ -58,14 +74,16 @@ internal sealed class ConformReport(string address, string? against, string pref
         Save(new()
         {
             ["protocol"] = protocol.Name,
-            ["conversations"] = comparison.Conversations,
-            ["answers"] = comparison.Answers,
+            ["conversations"] = played.Count,
+            ["answers"] = answers,
             ["unrepeated"] = comparison.Unrepeated,
             ["leftovers"] = hasLeftovers,
             ["notes"] = new JsonArray([.. survey.Notes]),
+            ["settings"] = _settings,
+            ["coverage"] = coverage,
             ["failure"] = failure,
-            ["differences"] = new JsonArray([.. differences.Select(one => ToJson(one, protocol))]),
-            ["departures"] = new JsonArray([.. departures.Select(one => ToJson(one, protocol))]),
+            ["differences"] = new JsonArray([.. differences.Select(one => ToJson(one, result))]),
+            ["departures"] = new JsonArray([.. departures.Select(one => ToJson(one, result))]),
         });
         return differences.Count > 0 || isInterrupted ? ExitCodes.Failure
             : failure is null ? ExitCodes.Success : ExitCodes.WrongUsage;
@@ -98,20 +116,72 @@ internal sealed class ConformReport(string address, string? against, string pref
 
     private static string LabelOf(Exchange exchange) => exchange.Kind == ExchangeKind.Arrival ? "await" : "send";
 
-    private static void PrintDeparture(Case one)
+    private static string NameOf(Severity severity) => JsonNamingPolicy.KebabCaseLower.ConvertName($"{severity}");
+
+    /// <summary>Says how much of each theme has run, and what has kept the rest from running.</summary>
+    private static JsonObject PrintCoverage(ConformResult result)
     {
-        var (original, here) = RowOf(one.Departure!);
-        Screen.Line($"\nKnown departure: {one.Departure!.Topic} ({one.Departure.Rule}), in {one.Difference.Api}",
-            "bold");
-        Print("Apache", original);
-        Print("ours", here);
+        var (protocol, _, planned, comparison, rules) = result;
+        var played = comparison.Conversations.ToLookup(one => protocol.ThemeOf(one.Script));
+        JsonArray themes = [];
+        Screen.Line($"\n{"theme",-22}{"conversations",16}{"answers",9}{"ended by a difference",23}", "bold");
+        foreach (var (theme, count) in planned.CountBy(protocol.ThemeOf))
+        {
+            var (had, answers, parted) =
+                (played[theme].Count(), played[theme].Sum(one => one.Answers), played[theme].Count(o => o.HasParted));
+            Screen.Line($"{theme,-22}{$"{had:N0} of {count:N0}",16}{answers,9:N0}{parted,23:N0}");
+            themes.Add((JsonNode)new JsonObject
+            {
+                ["theme"] = theme,
+                ["planned"] = count,
+                ["conversations"] = had,
+                ["answers"] = answers,
+                ["endedByDifference"] = parted,
+            });
+        }
+
+        var omitted = comparison.Conversations.Select(one => one.Omission?.Topic).OfType<string>().CountBy(one => one)
+            .OrderByDescending(one => one.Value).ThenBy(one => one.Key, StringComparer.Ordinal).ToList();
+        if (omitted is not [])
+            Print("left out", "Conversations that ended before a departure whose answer can't be predicted: "
+                + $"{string.Join(", ", omitted.Select(one => $"{one.Key} ({one.Value})"))}.");
+        var (missing, unfinished, uncited) = (planned.Count - comparison.Conversations.Count,
+            comparison.Findings.Count(one => !comparison.HasFinished(one)),
+            comparison.Findings.Count(one => rules?.ContainsKey(one) == false));
+        (int Count, string What)[] left =
+        [
+            (missing, "conversations to have"), (unfinished, "differences to shrink and repeat"),
+            (uncited, "rules to look up"),
+        ];
+        if (left.Where(one => one.Count > 0).Select(one => $"{one.What} ({one.Count:N0})").ToList() is [_, ..] parts)
+            Print(comparison.IsDown ? "undone" : "no time", $"Still to do: {string.Join(", ", parts)}."
+                + (comparison.IsDown ? "" : " Allow more --seconds, or choose a --theme."), "yellow");
+        return new()
+        {
+            ["themes"] = themes,
+            ["leftOut"] = new JsonObject(omitted.Select(one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value))),
+            ["unfinishedDifferences"] = unfinished,
+            ["uncitedDifferences"] = uncited,
+        };
     }
 
-    private void PrintDifference(string number, Case one, Protocol protocol)
+    private void PrintDeparture(Case one)
     {
-        var difference = one.Difference;
-        Screen.Line(Printable.Of($"Difference {number}: {difference.Api} {difference.Field}").Trim().Insert(0, "\n"),
-            "bold red");
+        var ((original, here), difference) = (RowOf(one.Departure!), one.Difference);
+        Screen.Line($"\nKnown departure: {one.Departure!.Topic} ({one.Departure.Rule}), in {difference.Api}", "bold");
+        Print(LabelOf(difference.Their), difference.Their.Request);
+        Print("ours", Shown(difference.Our.Answer), "grey");
+        Print("theirs", Shown(difference.Their.Answer), "grey");
+        Print("Apache", original);
+        Print("here", here);
+        PrintRepeat(one);
+    }
+
+    private void PrintDifference(string number, Case one, ConformResult result)
+    {
+        var (difference, severity) = (one.Difference, NameOf(result.Protocol.SeverityOf(one.Difference)));
+        Screen.Line($"\nDifference {number}: {Printable.Of($"{difference.Api} {difference.Field}").Trim()} "
+            + $"({severity.Replace('-', ' ')})", "bold red");
         foreach (var earlier in difference.Before.Where(e => e is not { Kind: ExchangeKind.Arrival, IsWaiting: true }))
         {
             Print(LabelOf(earlier), earlier.Request);
@@ -120,30 +190,26 @@ internal sealed class ConformReport(string address, string? against, string pref
         Print(LabelOf(difference.Their), difference.Their.Request, "bold");
         Print(Ours, Shown(difference.Our.Answer), "green");
         Print("theirs", Shown(difference.Their.Answer), "red");
+        if (one.Apache is { } apache) Print("Apache", Shown(apache));
         Print("in short", $"{Ours}: {difference.Ours}; theirs: {difference.Theirs}", "bold");
-        if (RuleOf(difference, protocol) is { } rule) Print("our rule", $"{rule.Id}: {rule.Text}");
-        // Unlike Screen, this leaves a long line whole, so that it can be pasted.
-        Console.Out.WriteLine($"  {"repeat",2 - Indent}{Printable.Of(RepeatOf(one))}");
+        if (result.Rules?.GetValueOrDefault(one) is { } rule) Print("our rule", $"{rule.Id}: {rule.Text}");
+        PrintRepeat(one);
     }
 
-    /// <summary>Of the rules for this request, prefers one that names our error, and then one that names theirs.
-    /// </summary>
-    private SpecRule? RuleOf(Difference difference, Protocol protocol) => protocol.RulesOf(difference)
-        .SelectMany(name =>
-            _rules.Value.Values.Where(rule => $"{rule.Id}-".StartsWith($"{name}-", StringComparison.Ordinal)))
-        .MaxBy(rule => !difference.IsOfError ? 0
-            : rule.Text.Contains(difference.Ours, StringComparison.Ordinal) ? 2
-            : rule.Text.Contains(difference.Theirs, StringComparison.Ordinal) ? 1 : 0);
+    /// <summary>Unlike Screen, this leaves a long line whole, so that it can be pasted.</summary>
+    private void PrintRepeat(Case one) =>
+        Console.Out.WriteLine($"  {"repeat",2 - Indent}{Printable.Of(RepeatOf(one))}");
 
     private string RepeatOf(Case one) => ShellLine.Of(["conform", address, .. options, "--case", $"{one.Script}"]);
 
-    private JsonObject ToJson(Case one, Protocol protocol) => new()
+    private JsonObject ToJson(Case one, ConformResult result) => new()
     {
         ["api"] = one.Difference.Api,
         ["field"] = one.Difference.Field,
         ["ours"] = one.Difference.Ours,
         ["theirs"] = one.Difference.Theirs,
-        ["rule"] = one.Departure?.Rule ?? RuleOf(one.Difference, protocol)?.Id,
+        ["rule"] = one.Departure?.Rule ?? result.Rules?.GetValueOrDefault(one)?.Id,
+        ["severity"] = one.Departure is null ? NameOf(result.Protocol.SeverityOf(one.Difference)) : null,
         ["departure"] = one.Departure?.Topic,
         ["case"] = $"{one.Script}",
         ["repeat"] = RepeatOf(one),
@@ -151,6 +217,7 @@ internal sealed class ConformReport(string address, string? against, string pref
         ["conversation"] = new JsonArray([.. one.Difference.Before.Append(one.Difference.Our).Select(exchange =>
             new JsonObject { [LabelOf(exchange)] = exchange.Request, ["ourAnswer"] = exchange.Answer.DeepClone() })]),
         ["theirAnswer"] = one.Difference.Their.Answer.DeepClone(),
+        ["apacheAnswer"] = one.Apache?.DeepClone(),
     };
 
     private void Save(JsonObject report)

@@ -154,6 +154,7 @@ internal sealed partial class KafkaConversation
         if (_delayed.Count == MaxDelayed) return;
         var (link, text) =
             (await Links.OpenAsync(_coordinators[Group], sender.Client), _view.Request(api, version, request));
+        Run.Witness?.Sending();
         var response = await Links.AwaitAsync(api, text, () => Task.FromResult(link.Send(api, request, version)));
         var sent = new Delayed(sender, $"{api.Key}", ++_delayedSoFar, response, async () =>
         {

@@ -118,6 +118,7 @@ internal sealed partial class KafkaConversation(Run run, Survey survey) : Conver
             || name.Contains("Describe", StringComparison.Ordinal) || name.StartsWith("List", StringComparison.Ordinal);
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(BrokerLinks.PauseAt(clock), Run.Stop))
         {
+            Run.Witness?.Sending();
             using var response = await SendAsync();
             look?.Invoke(response);
             var answer = _view.Response(used, response);

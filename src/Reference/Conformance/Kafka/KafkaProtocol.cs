@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Reference.Broker.Settings;
 using Reference.Testing;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -12,56 +13,29 @@ internal sealed class KafkaProtocol : Protocol
     private const sbyte BrokerResource = 4;
     private const int MostBrokers = 3;
 
-    /// <summary>The requests that conversations make, with the rules for their answers.</summary>
-    internal static readonly Dictionary<ApiKey, string> Rules = new()
-    {
-        [ApiKey.Produce] = "LOG-BATCH REPL-ACK LOG-OLD-1",
-        [ApiKey.Fetch] = "LOG-READ-1 FETCH REPL-READ REPL-FENCE-1",
-        [ApiKey.ListOffsets] = "LOG-READ-4 REPL-READ-2 REPL-FENCE-1",
-        [ApiKey.Metadata] = "CTRL-META CTRL-TOPIC-1",
-        [ApiKey.DescribeTopicPartitions] = "CTRL-META",
-        [ApiKey.FindCoordinator] = "GROUP-LOAD-1",
-        [ApiKey.OffsetForLeaderEpoch] = "REPL-FENCE-2",
-        [ApiKey.DeleteRecords] = "REPL-READ-3 REPL-READ-4",
-        [ApiKey.OffsetCommit] = "GROUP-COMMIT GROUP-FENCE GROUP-CONSUMER-10",
-        [ApiKey.OffsetFetch] = "GROUP-COMMIT-2 TXN-OFFSETS GROUP-CONSUMER-10",
-        [ApiKey.OffsetDelete] = "GROUP-DELETE-2",
-        [ApiKey.JoinGroup] = "GROUP-REBALANCE-2 GROUP-JOIN GROUP-FENCE GROUP-STATIC",
-        [ApiKey.SyncGroup] = "GROUP-SYNC GROUP-FENCE",
-        [ApiKey.Heartbeat] = "GROUP-BEAT GROUP-FENCE",
-        [ApiKey.LeaveGroup] = "GROUP-LEAVE-2 GROUP-FENCE",
-        [ApiKey.DescribeGroups] = "GROUP-DESCRIBE",
-        [ApiKey.ListGroups] = "GROUP-DESCRIBE",
-        [ApiKey.DeleteGroups] = "GROUP-DELETE-1",
-        [ApiKey.ConsumerGroupHeartbeat] = "GROUP-ASSIGN-4 GROUP-CONSUMER GROUP-MIGRATE",
-        [ApiKey.ConsumerGroupDescribe] = "GROUP-ASSIGN",
-        [ApiKey.InitProducerId] = "TXN-INIT",
-        [ApiKey.AddPartitionsToTxn] = "TXN-ADD TXN-VERIFY",
-        [ApiKey.AddOffsetsToTxn] = "TXN-ADD",
-        [ApiKey.TxnOffsetCommit] = "TXN-OFFSETS GROUP-FENCE",
-        [ApiKey.EndTxn] = "TXN-END",
-        [ApiKey.WriteTxnMarkers] = "REPL-TXN-5",
-        [ApiKey.DescribeTransactions] = "TXN-PHASE",
-        [ApiKey.ListTransactions] = "TXN-PHASE",
-        [ApiKey.DescribeProducers] = "REPL-IDEM-6",
-        [ApiKey.CreateTopics] = "CTRL-TOPIC",
-        [ApiKey.CreatePartitions] = "CTRL-TOPIC-4 CTRL-TOPIC",
-        [ApiKey.DeleteTopics] = "CTRL-DELETE-3",
-        [ApiKey.DescribeConfigs] = "CTRL-CONFIG-4",
-        [ApiKey.AlterConfigs] = "CTRL-CONFIG-1 CTRL-TOPIC-6",
-        [ApiKey.IncrementalAlterConfigs] = "CTRL-CONFIG-2 CTRL-TOPIC-6",
-        [ApiKey.ElectLeaders] = "CTRL-LEAD-9",
-        [ApiKey.AlterPartitionReassignments] = "CTRL-MOVE",
-        [ApiKey.ListPartitionReassignments] = "CTRL-MOVE-2",
-        [ApiKey.DescribeCluster] = "CTRL-META-4",
-        [ApiKey.ListConfigResources] = "",
-        [ApiKey.DescribeLogDirs] = "",
-        [ApiKey.AlterReplicaLogDirs] = "",
-        [ApiKey.AlterClientQuotas] = "SEC-QUOTA-1",
-        [ApiKey.DescribeClientQuotas] = "SEC-QUOTA-1",
-        [ApiKey.DescribeUserScramCredentials] = "SEC-SASL-12",
-        [ApiKey.AlterUserScramCredentials] = "SEC-SASL-12",
-    };
+    /// <summary>The requests that conversations make.</summary>
+    private static readonly ApiKey[] Requests =
+    [
+        ApiKey.Produce, ApiKey.Fetch, ApiKey.ListOffsets, ApiKey.Metadata, ApiKey.DescribeTopicPartitions,
+        ApiKey.FindCoordinator, ApiKey.OffsetForLeaderEpoch, ApiKey.DeleteRecords, ApiKey.OffsetCommit,
+        ApiKey.OffsetFetch, ApiKey.OffsetDelete, ApiKey.JoinGroup, ApiKey.SyncGroup, ApiKey.Heartbeat,
+        ApiKey.LeaveGroup, ApiKey.DescribeGroups, ApiKey.ListGroups, ApiKey.DeleteGroups, ApiKey.ConsumerGroupHeartbeat,
+        ApiKey.ConsumerGroupDescribe, ApiKey.InitProducerId, ApiKey.AddPartitionsToTxn, ApiKey.AddOffsetsToTxn,
+        ApiKey.TxnOffsetCommit, ApiKey.EndTxn, ApiKey.WriteTxnMarkers, ApiKey.DescribeTransactions,
+        ApiKey.ListTransactions, ApiKey.DescribeProducers, ApiKey.CreateTopics, ApiKey.CreatePartitions,
+        ApiKey.DeleteTopics, ApiKey.DescribeConfigs, ApiKey.AlterConfigs, ApiKey.IncrementalAlterConfigs,
+        ApiKey.ElectLeaders, ApiKey.AlterPartitionReassignments, ApiKey.ListPartitionReassignments,
+        ApiKey.DescribeCluster, ApiKey.ListConfigResources, ApiKey.DescribeLogDirs, ApiKey.AlterReplicaLogDirs,
+        ApiKey.AlterClientQuotas, ApiKey.DescribeClientQuotas, ApiKey.DescribeUserScramCredentials,
+        ApiKey.AlterUserScramCredentials,
+    ];
+
+    /// <summary>The fields from which a client learns what there is to read.</summary>
+    private static readonly string[] DataFields =
+    [
+        "Records", "BaseOffset", "Offset", "EndOffset", "HighWatermark", "LowWatermark", "LastStableOffset",
+        "AbortedTransactions",
+    ];
 
     private static readonly string[] CopiedSettings =
     [
@@ -79,6 +53,11 @@ internal sealed class KafkaProtocol : Protocol
 
     public override ImmutableArray<Departure> Departures => KafkaDepartures.All;
 
+    public override ImmutableArray<Omission> Omissions => KafkaOmissions.All;
+
+    public override Dictionary<string, string> Defaults => ObeyedKeys.All
+        .Where(key => CopiedSettings.Contains(key.Name)).ToDictionary(key => key.Name, key => key.Row.Default ?? "");
+
     public override async Task PingAsync(Endpoint server)
     {
         using var links = new BrokerLinks(server, CancellationToken.None);
@@ -93,7 +72,7 @@ internal sealed class KafkaProtocol : Protocol
         var offers = CommonVersions(await links.SendAsync(BrokerLinks.Bootstrap, Apis.ApiVersions,
             new() { ClientSoftwareName = "reference", ClientSoftwareVersion = "1" }));
         var survey = new Survey(offers, [], []);
-        if (Rules.Keys.Select(key => $"{key}").Except(offers.Keys).ToList() is [_, ..] missing)
+        if (Requests.Select(key => $"{key}").Except(offers.Keys).ToList() is [_, ..] missing)
             survey.Notes.Add($"It doesn't serve {string.Join(", ", missing)}.");
         if (offers.ContainsKey(nameof(ApiKey.DescribeConfigs)))
         {
@@ -115,7 +94,8 @@ internal sealed class KafkaProtocol : Protocol
         return survey;
     }
 
-    public override async Task<(TestCluster Cluster, string Address)> StartOursAsync(Survey survey)
+    public override async Task<(TestCluster Cluster, string Address)> StartOursAsync(
+        Survey survey, RuleWitness? witness = null)
     {
         var settings = new Dictionary<string, string>(survey.Settings.Where(one => CopiedSettings.Contains(one.Key)))
         {
@@ -126,33 +106,38 @@ internal sealed class KafkaProtocol : Protocol
         settings[MinInsyncReplicas] = $"{brokers}";
         try
         {
-            var cluster = await TestCluster.StartAsync(
-                new() { Brokers = brokers, BrokerSettings = settings, Timeout = TimeSpan.FromMinutes(5) });
+            var cluster = await TestCluster.StartAsync(new()
+            {
+                Brokers = brokers,
+                BrokerSettings = settings,
+                Timeout = TimeSpan.FromMinutes(5),
+                BrokerObservers = witness is null ? null : witness.ObserversOf,
+            });
             return (cluster, cluster.BootstrapServers);
         }
         catch (ArgumentException e) when (survey.Settings.Count > 0)
         {
             survey.Notes.Add($"Ours can't copy its settings, and uses the defaults: {e.Message}");
-            return await StartOursAsync(survey with { Settings = [] });
+            return await StartOursAsync(survey with { Settings = [] }, witness);
         }
     }
 
     public override Conversation Begin(Run run, Survey survey) => new KafkaConversation(run, survey);
 
-    public override string[] RulesOf(Difference difference) => (difference switch
-    {
-        { Ours: "PRODUCER_FENCED" or "INVALID_PRODUCER_ID_MAPPING", Api: not "InitProducerId" } => "TXN-FENCE-1",
-        { Api: "Produce" } when difference.Sent("TransactionalId=") => "REPL-TXN-3 REPL-IDEM",
-        { Api: "Produce" } when difference.Sent("Sequence=") => "REPL-IDEM REPL-TXN-2",
-        { Api: "Fetch" } when difference.Sent("SessionEpoch=") && !difference.Sent("SessionEpoch=-1") =>
-            "FETCH-SESSION",
-        { Field: "Topics.Partitions.LastStableOffset" } => "REPL-TXN-6",
-        { Field: "Topics.Partitions.AbortedTransactions" } => "REPL-TXN-7",
-        _ => Enum.TryParse<ApiKey>(difference.Api, out var key) ? Rules.GetValueOrDefault(key, "") : "",
-    }).Split(' ');
-
     internal static int MinInsyncReplicasOf(Survey survey) =>
         int.TryParse(survey.Settings.GetValueOrDefault(MinInsyncReplicas), provider: null, out var count) ? count : 1;
+
+    protected override bool IsOfData(Difference difference) => difference.IsOfError
+        ? difference is { Api: "Fetch", Ours: Difference.NoError, Theirs: "OFFSET_OUT_OF_RANGE" }
+        : difference.Field.Split('.') is var path && (path.Any(DataFields.Contains)
+            || difference.Api is "Fetch" or "OffsetFetch" && path[^1] is "Topics" or "Partitions"
+            || difference.Api is "SyncGroup" or "ConsumerGroupHeartbeat" && path[0] == "Assignment");
+
+    protected override string? Common(string first, string second) =>
+        (Versions.Parse(first), Versions.Parse(second)) is var (a, b)
+        && new Versions(Math.Max(a.First, b.First), Math.Min(a.Last, b.Last)) is var both && both.First <= both.Last
+            ? $"{both}"
+            : null;
 
     private static Dictionary<string, string> CommonVersions(ApiVersionsResponse theirs)
     {
@@ -162,7 +147,7 @@ internal sealed class KafkaProtocol : Protocol
         Dictionary<string, string> common = [];
         foreach (var offered in theirs.Apis)
         {
-            if (Apis.Of((ApiKey)offered.Key) is not { } api || !Rules.ContainsKey(api.Key)) continue;
+            if (Apis.Of((ApiKey)offered.Key) is not { } api || !Requests.Contains(api.Key)) continue;
             var (first, last) = (Math.Max(api.First, offered.First), Math.Min(api.Last, offered.Last));
             // Kafka 4 refuses Produce 0 to 2, but lists them for the sake of old librdkafka (KAFKA-18659).
             if (api.Key == ApiKey.Produce && theirs.Apis.Any(one => one is { Key: (short)ApiKey.Fetch, First: > 0 }))

@@ -31,6 +31,7 @@ internal sealed partial class ZooKeeperConversation
     private async Task<SessionLink> ConnectAsync(ConnectRequest connect, string arguments, bool mayClose = false)
     {
         var request = $"{_client}: Connect {arguments}".TrimEnd();
+        Run.Witness?.Sending();
         var link = await OrLostAsync("Connect", request, () => SessionLink.OpenAsync(Run.Server, connect));
         _links.Add(link);
         _view.Count(0, Stopwatch.GetTimestamp());

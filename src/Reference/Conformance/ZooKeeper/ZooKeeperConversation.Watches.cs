@@ -5,11 +5,7 @@ namespace Reference.Conformance.ZooKeeper;
 
 internal sealed partial class ZooKeeperConversation
 {
-    /// <summary>Marks a request that ZooKeeper before 3.9 may apply to another watch than the one that it means.
-    /// </summary>
-    public const string Overlap = "(the path has had another watch)";
-
-    private readonly List<(SessionLink Link, string? Path, WatchKind Kind)> _watches = [];
+    private List<(SessionLink Link, string? Path, WatchKind Kind)> _watches = [];
 
     private Call Watch() => Below(10) switch
     {
@@ -50,13 +46,16 @@ internal sealed partial class ZooKeeperConversation
 
     private string WatchedPath() => OneIn(3) ? ZnodeOrRoot() : _root + Any("", "/a", "/b", "/a/c");
 
-    /// <summary>Notes a request's watches, and marks it with <see cref="Overlap"/> if that applies.</summary>
-    private Call WithOverlap(SessionLink link, Call call)
+    /// <summary>Notes a request's watches, unless it must be left out: ZooKeeper before 3.9 confuses the kinds of
+    /// watch on one path, and a check also finds those of other clients.</summary>
+    private bool AdmitsWatches(SessionLink link, Call call)
     {
-        _watches.AddRange(call.Watches.Select(watch => (link, watch.Path, watch.Kind)));
-        var overlaps = _watches.Exists(old => call.Opcode == Opcode.CheckWatches
+        var all = _watches.Concat(call.Watches.Select(watch => (Link: link, watch.Path, watch.Kind))).ToList();
+        var overlaps = all.Exists(old => call.Opcode == Opcode.CheckWatches
             ? old.Path == call.Path && (old.Link != link || old.Kind != WatchKind.Data)
             : old.Link == link && call.Watches.Any(watch => watch.Path == old.Path && watch.Kind != old.Kind));
-        return overlaps && !Offers(ZooKeeperSurvey.WatchKinds) ? call.Remarking(Overlap) : call;
+        if (overlaps && !Offers(ZooKeeperSurvey.WatchKinds)) return false;
+        _watches = all;
+        return true;
     }
 }

@@ -104,7 +104,9 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
     private async Task ExchangeAsync(params Call[] calls)
     {
         var link = await LinkAsync();
+        if ((calls = Array.FindAll(calls, call => AdmitsWatches(link, call))) is []) return;
         var sentAt = Stopwatch.GetTimestamp();
+        if (calls is [_]) Run.Witness?.Sending();
         var xids = await link.SendAsync(calls);
         List<Task<Response?>> responses = [];
         // All are read first, or a conversation that ends early would clean up while its writes are in flight.
@@ -115,7 +117,7 @@ internal sealed partial class ZooKeeperConversation(Run run, Survey survey) : Co
         }
         foreach (var (i, call) in calls.Index())
         {
-            var request = _view.Plain($"{_client}: {WithOverlap(link, call)}{(i > 0 ? " (pipelined)" : "")}");
+            var request = _view.Plain($"{_client}: {call}{(i > 0 ? " (pipelined)" : "")}");
             var answer = await OrLostAsync(call.Api, request, async () =>
             {
                 var response = await responses[i];

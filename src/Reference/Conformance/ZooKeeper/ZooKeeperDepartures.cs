@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using static Reference.Conformance.Difference;
+using static Reference.Conformance.Exchange;
 using static Reference.Conformance.ZooKeeper.ZooKeeperConversation;
 
 namespace Reference.Conformance.ZooKeeper;
@@ -7,91 +7,121 @@ namespace Reference.Conformance.ZooKeeper;
 /// <summary>The rows of spec/departures.md that a conversation can meet.</summary>
 internal static class ZooKeeperDepartures
 {
+    private const string Marshalling = "MarshallingError", InvalidAcl = "InvalidAcl";
+
     public static readonly ImmutableArray<Departure> All =
     [
-        new("COORD-WATCH-1", "zxids of events", d => d is { Field: "Events.Zxid", Theirs: "-1" }),
-        new("COORD-PATH-1", "UTF-8", d => d.Field is "Path" or "Events.Path"
-            && d.Ours.EndsWith(@"\ude00", StringComparison.Ordinal)
-            && d.Theirs.EndsWith(@"\ufffd", StringComparison.Ordinal)),
-        new("COORD-WATCH-4", "checking watches", d =>
-            d is { Api: "CheckWatches", Ours: "NoWatcher", Theirs: NoError } && d.Sent(Overlap)
-            || d is { Api: "CheckWatches" or "RemoveWatches", Theirs: "MarshallingError" }
-            && (d.Sent("Type=4") || d.Sent("Type=5"))),
-        new("COORD-WATCH-3", "restored watches", d => d is { Api: "SetWatches" or "SetWatches2", Field: "Events" }
-            && EventsOf(d.Their).Count > EventsOf(d.Our).Count
-            && UnequalPaths(d).All(path => d.Before.Any(one => MayLock(one, path))),
-            ChangesState: true),
-        new("COORD-WATCH-1", "two watches on a path", FollowsOverlap, ChangesState: true),
-        new("COORD-READ-1", "exists", d => d is { Api: "Exists", Ours: "NoAuth", Theirs: NoError }),
-        new("COORD-PREP-3", "create2 in a multi", d => d.Sent("Create2") && d
-            is { Field: "Results.Type", Ours: "Create2", Theirs: "Create" }
-            or { Field: "Results.Stat", Theirs: "null" }),
-        new("COORD-PREP-3", "flags in a multi", d => d is { Api: "Multi", Theirs: "MarshallingError" }
-            && (d.Sent("Flags=7") || d.Sent("Flags=-1") || d.Sent("Flags=256"))),
-        new("COORD-PREP-8", "containers", d => d is { Api: "DeleteContainer" } and ({ Theirs: "BadArguments" }
-            or { Ours: "NoAuth" or "BadVersion", Theirs: NoError or "NotEmpty" or "BadVersion" })),
-        new("COORD-ACL-5", "IPv6", d => RefusesAcl(d) && d.Sent("ip:2001:")),
-        new("COORD-ACL-2", "schemes", d => RefusesAcl(d) && (d.Sent("sasl:") || d.Sent("x509:"))),
-        new("COORD-MOVE-2", "new timeouts", d =>
-            d is { Api: "Connect", Field: "TimeOut" } && d.Sent("Session=") && d.Sent("TimeOut=")),
-        new("COORD-MOVE-2", "wrong passwords", d =>
-            IsDisconnected(d) && d.Sent("old connection") && Has(LastRequest(d), "Password=")),
-        new("COORD-WIRE-1", "unknown requests", d => d is { Api: "Unknown", Field: "Zxid", Theirs: "-1" }
-            || IsDisconnected(d) && LastRequest(d).Api == "Unknown"),
-        new("COORD-WIRE-1", "protocol version", d =>
-            d is { Api: "Connect", Ours: ConnectionLoss, Theirs: NoError } && d.Sent("ProtocolVersion=")),
-        new("COORD-WIRE-1", "null", d => d switch
+        new("COORD-WATCH-1", "zxids of events", m => m.With(one =>
         {
-            { Api: "SetAcl" or "SetWatches", Theirs: "MarshallingError" } => d.Sent(":null:") || d.Sent("Exist=null"),
-            { Api: "Multi", Theirs: "MarshallingError" } => d.Sent("Acl=null"),
-            { Api: "Auth", Ours: NoError, Theirs: "AuthFailed" } => d.Sent("digest Credentials=null"),
-            { Api: "Sync", Ours: "MarshallingError", Theirs: NoError } => d.Sent("Sync null"),
-            _ => false,
+            if (one.GetPath().StartsWith("$.Events[")) one["Zxid"] = "-1";
+        })),
+        new("COORD-PATH-1", "UTF-8", m => m.With(one =>
+        {
+            if (one["Path"] is { } path)
+                one["Path"] = $"{path}".Replace(@"\ud83d\ude00", @"\ufffd\ufffd\ufffd\ufffd\ufffd\ufffd");
+        })),
+        new("COORD-WATCH-4", "checking watches", m =>
+            m.Api is "CheckWatches" or "RemoveWatches" && m.Our.Field("Type") is "4" or "5"
+                ? Refused(m, Marshalling)
+                : null),
+        new("COORD-PREP-3", "create2 in a multi", m => m.Api != "Multi" ? null : m.With(one =>
+        {
+            if ($"{one["Type"]}" != "Create2" || !OperationsOf(m)[one.GetElementIndex()].StartsWith("Create2 ")) return;
+            one["Type"] = "Create";
+            one.Remove("Stat");
+        })),
+        new("COORD-PREP-3", "flags in a multi", m =>
+            m.Api == "Multi" && (m.Sent("Flags=7") || m.Sent("Flags=-1") || m.Sent("Flags=256")) && IsRecent(m)
+                ? Refused(m, Marshalling)
+                : null),
+        new("COORD-PREP-8", "containers", m =>
+            m.Api == "DeleteContainer" && !IsRecent(m) ? Refused(m, "BadArguments") : null),
+        new("COORD-ACL-5", "IPv6", m => RefusedAcl(m, "ip:2001:")),
+        new("COORD-ACL-2", "schemes", m => RefusedAcl(m, "sasl:", "x509:")),
+        new("COORD-MOVE-2", "new timeouts", m =>
+            m.Our is { Api: "Connect", HasSucceeded: true } && m.Sent("Session=") && m.Our.Field("TimeOut") is { } asked
+                ? m.With(one => one["TimeOut"] = Negotiated(m, Number(asked)))
+                : null),
+        new("COORD-MOVE-2", "wrong passwords", m =>
+            m.Sent("old connection") && LastRequest(m).Sent("Password=") ? Refusal(ConnectionLoss) : null),
+        new("COORD-WIRE-1", "unknown requests", m => m.Api == "Unknown" ? m.With(one => one["Zxid"] = "-1")
+            : m.Api == "Events" && LastRequest(m) is { Api: "Unknown" } last && last.Request[0] == m.Our.Request[0]
+                ? Refusal(ConnectionLoss)
+                : null),
+        new("COORD-WIRE-1", "protocol version", m => m.Api != "Connect" || !m.Sent("ProtocolVersion=") ? null
+            : new JsonObject
+            {
+                ["TimeOut"] = Negotiated(m, SessionLink.NewSession.TimeOutMs),
+                ["Session"] = "new",
+                ["Password"] = "new",
+                ["ReadOnly"] = "false",
+            }),
+        new("COORD-WIRE-1", "null", m => m.Api switch
+        {
+            "SetAcl" when m.Sent("[world:null:") || m.Sent("[ip:null:") => Refused(m, Marshalling),
+            "SetWatches" when m.Sent("Exist=null") => Refused(m, Marshalling),
+            "Multi" when m.Sent("Acl=null") && IsRecent(m) => Refused(m, Marshalling),
+            "Auth" when m.Sent("digest Credentials=null") && m.Our.HasSucceeded =>
+                m.With(one => one[Error] = "AuthFailed"),
+            "Sync" when m.Sent("Sync null") => new JsonObject { ["Path"] = "null" },
+            _ => null,
         }),
     ];
 
-    private static bool Has(Exchange one, string text) => one.Request.Contains(text, StringComparison.Ordinal);
-
-    private static bool Names(Exchange exchange, string path) => Has(exchange, $"{path} ") || Has(exchange, $"{path}]");
-
-    /// <summary>Whether a request gives the znode another ACL than the open one. A creation names a sequential znode
-    /// without its number.</summary>
-    private static bool MayLock(Exchange one, string path) =>
-        Has(one, Acls.Cleaner) && (Names(one, path) || Names(one, path.TrimEnd([.. "0123456789"])));
-
-    private static Exchange LastRequest(Difference d) => d.Before.Last(one => one.Kind != ExchangeKind.Arrival);
-
-    private static bool IsDisconnected(Difference d) =>
-        d.Our.IsWaiting && d.Their.Answer is JsonObject answer && $"{answer[Exchange.Error]}" == ConnectionLoss;
-
-    private static bool RefusesAcl(Difference d) =>
-        d.IsOfError && Exchange.Text(d.Their.Answer).Contains("InvalidAcl", StringComparison.Ordinal);
-
-    private static List<(string Path, string Type)> EventsOf(Exchange exchange) =>
+    public static readonly ImmutableArray<Omission> Omissions =
     [
-        .. from one in (exchange.Answer as JsonObject)?["Events"] as JsonArray ?? []
-           select ($"{one["Path"]}", $"{one["Type"]}"),
+        new("COORD-READ-1", "exists", m => m.Api == "Exists" && m.Our.Fails("NoAuth")),
+        new("COORD-WATCH-3", "restored watches", m => m.Api is "SetWatches" or "SetWatches2"
+            && m.Our.Request.Split(' ', '[', ']').Any(path => path is ['/', ..] && !m.Gave($"Path={path} ")
+                && m.Before.Any(one => MayLock(one, path)))),
+        new("COORD-ACL-2", "schemes", m =>
+            m.Our.Fails("BadArguments") && (m.Sent("sasl:") || m.Sent("x509:") || m.Sent("ip:2001:"))),
+        new("COORD-PREP-8", "containers", m =>
+            m.Api == "DeleteContainer" && m.Our.Fails("NoAuth", "BadVersion") && IsRecent(m)),
     ];
 
-    /// <summary>Returns the paths about which the servers have sent different events.</summary>
-    private static List<string> UnequalPaths(Difference d)
+    /// <summary>Whether the server behaves like ZooKeeper 3.9.</summary>
+    private static bool IsRecent(Moment m) => m.Survey.Offers.ContainsKey(ZooKeeperSurvey.WatchKinds);
+
+    private static int Number(string text) => int.TryParse(text, provider: null, out var number) ? number : 0;
+
+    private static string Negotiated(Moment m, int timeoutMs) => $"{Math.Max(
+        Number(m.Survey.Settings.GetValueOrDefault(ZooKeeperSurvey.MinTimeout, "")),
+        Math.Min(timeoutMs, Number(m.Survey.Settings.GetValueOrDefault(ZooKeeperSurvey.MaxTimeout, ""))))}";
+
+    /// <summary>Our refusal may come with the events of earlier requests, and so does Apache's.</summary>
+    private static JsonObject Refused(Moment m, string error)
     {
-        var (ours, theirs) = (EventsOf(d.Our).ToLookup(one => one.Path), EventsOf(d.Their).ToLookup(one => one.Path));
-        return [.. ours.Concat(theirs).Select(one => one.Key).Where(path => !ours[path].SequenceEqual(theirs[path]))];
+        var refusal = Refusal(error);
+        if (!m.Our.HasSucceeded && (m.Our.Answer as JsonObject)?["Events"] is { } events)
+            refusal["Events"] = events.DeepClone();
+        return refusal;
     }
 
-    /// <summary>Whether the difference is about a path on or above which this client's watches have overlapped.
-    /// </summary>
-    private static bool FollowsOverlap(Difference d)
-    {
-        var overlaps = d.Before.Append(d.Our).Where(one =>
-            one.Request[0] == d.Our.Request[0] && one.Api != "CheckWatches" && Has(one, Overlap)).ToList();
-        var paths = d is { Ours: "NoWatcher", Theirs: NoError } or { Ours: NoError, Theirs: "NoWatcher" }
-            ? [d.Our.Request.Split(' ')[2]]
-            : d.Their.IsLost ? [] : UnequalPaths(d);
-        return paths is not [] && paths.All(IsCovered);
+    private static string[] OperationsOf(Moment m) => m.Our.Request.Split('[', 2)[1].Split("; ");
 
-        bool IsCovered(string path) =>
-            path != "/" && (overlaps.Exists(one => Names(one, path)) || IsCovered(Coordination.Paths.Parent(path)));
+    /// <summary>A <c>multi</c> fails at the first operation with such an entry, unless an earlier one fails.</summary>
+    private static JsonObject? RefusedAcl(Moment m, params string[] entries)
+    {
+        if (!entries.Any(m.Sent) || m.Our.Fails(Marshalling, ConnectionLoss)) return null;
+        if (m.Api != "Multi") return Refused(m, InvalidAcl);
+        var operations = OperationsOf(m);
+        var first = Array.FindIndex(operations, one => entries.Any(one.Contains));
+        if ((m.Our.Answer as JsonObject)?["Results"] is not JsonArray ours
+            || ours.Take(first).Any(one => $"{one![Error]}" is not ("" or "Ok"))) return null;
+        return new()
+        {
+            ["Results"] = new JsonArray([.. operations.Select((_, i) => i < first ? Result("Error", "Ok")
+                : i == first ? Result("Error(-114)", InvalidAcl) : Result("Error(-2)", "RuntimeInconsistency"))]),
+        };
+
+        static JsonObject Result(string type, string error) => new() { ["Type"] = type, [Error] = error };
     }
+
+    /// <summary>Whether a request has given the znode another ACL than the open one. A creation names a sequential
+    /// znode without its number.</summary>
+    private static bool MayLock(Exchange one, string path) => one.HasSucceeded && one.Sent(Acls.Cleaner)
+        && (one.Sent($"{path} ") || one.Sent($"{path.TrimEnd([.. "0123456789"])} "));
+
+    private static Exchange LastRequest(Moment m) => m.Before.Last(one => one.Kind != ExchangeKind.Arrival);
 }

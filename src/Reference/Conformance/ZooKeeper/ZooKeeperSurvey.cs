@@ -1,4 +1,5 @@
 using Reference.Coordination;
+using Reference.Ensemble.Settings;
 using Reference.Wire.Jute;
 
 namespace Reference.Conformance.ZooKeeper;
@@ -20,6 +21,14 @@ internal static class ZooKeeperSurvey
     private const string Ttl = "extendedTypesEnabled", SkipAcl = "skipACL";
 
     public static readonly string[] CopiedSettings = [MinTimeout, MaxTimeout, Ttl, SkipAcl];
+
+    public static Dictionary<string, string> Defaults => new()
+    {
+        [MinTimeout] = $"{2 * ZooCfg.DefaultTickMs}",
+        [MaxTimeout] = $"{20 * ZooCfg.DefaultTickMs}",
+        [Ttl] = "false",
+        [SkipAcl] = "no",
+    };
 
     public static async Task<Survey> RunAsync(Endpoint server, string path)
     {

@@ -1,0 +1,51 @@
+using Reference.Checking;
+
+namespace Reference.Conformance;
+
+/// <summary>Finds the rule behind our answer to a case, by playing the case again on a server of its own.</summary>
+internal static class Citations
+{
+    /// <summary>Ends at <paramref name="enough"/>. A case that it hasn't reached has no entry.</summary>
+    public static async Task<Dictionary<Case, SpecRule?>> FindAsync(Protocol protocol, Survey survey, string prefix,
+        List<Case> cases, ImmutableSortedDictionary<string, SpecRule> rules, Func<string, Endpoint> endpointAt,
+        CancellationToken enough)
+    {
+        if (cases is []) return [];
+        var (witness, cited) = (new RuleWitness(), new Dictionary<Case, SpecRule?>());
+        var (cluster, address) = await protocol.StartOursAsync(survey with { Notes = [] }, witness);
+        await using var started = cluster;
+        try
+        {
+            foreach (var (i, one) in cases.Index())
+            {
+                var (before, our, _, _, _, _) = one.Difference;
+                var run = new Run(
+                    endpointAt(address), one.Script, $"{prefix}{i:x6}-", TimeSpan.Zero, before.Add(our), enough)
+                {
+                    Length = before.Length + 1,
+                    Witness = witness,
+                };
+                var isSame = await protocol.Begin(run, survey).RunAsync() is [.., var last]
+                    && last.Request == our.Request && Difference.In(before, our, last) is [];
+                cited[one] = isSame ? Best(witness.Latest.Select(id => rules[id]), one.Difference) : null;
+            }
+        }
+        catch (OperationCanceledException) when (enough.IsCancellationRequested)
+        {
+            // The report says how many are left.
+        }
+        return cited;
+    }
+
+    /// <summary>Many rules run for one answer, so the one to cite must also name what differs: our error, or theirs if
+    /// we have succeeded, or a field such as HighWatermark. One word alone, such as Offset, is in too many.</summary>
+    private static SpecRule? Best(IEnumerable<SpecRule> applied, Difference difference)
+    {
+        var subject = !difference.IsOfError ? difference.Field.Split('.')[^1]
+            : difference.Ours == Difference.NoError ? difference.Theirs
+            : difference.Ours;
+        return subject.Count(char.IsUpper) < 2 ? null : applied.FirstOrDefault(rule =>
+            (difference.IsOfError ? rule.Text : rule.Text.Replace(" ", "").Replace("_", "")).Contains(subject,
+                difference.IsOfError ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase));
+    }
+}

@@ -1,0 +1,121 @@
+using System.Text.Json.Nodes;
+
+namespace Reference.Conformance.Kafka;
+
+/// <summary>Reads from our transcript what departures and omissions need to know.</summary>
+internal static class History
+{
+    public const string Beat = "ConsumerGroupHeartbeat", Join = "JoinGroup", Sync = "SyncGroup", Leave = "LeaveGroup";
+
+    public static readonly string MadeUpId = $"{MessageView.MadeUpId}";
+
+    extension(Exchange one)
+    {
+        public int Version => int.TryParse(one.Request.Split(' ')[1][1..], provider: null, out var n) ? n : -1;
+
+        public string? Member => one.Field("MemberId") ?? one.Answered("MemberId");
+
+        public string? Instance => one.Field("GroupInstanceId") ?? one.Field("InstanceId");
+
+        public string Producer => $"{one.Field("ProducerId")} {one.Field("Epoch") ?? one.Field("ProducerEpoch")}";
+
+        public bool IsTransactionalBatch => one.Api == "Produce" && one.Sent("Attributes=0x10");
+
+        public bool IsFirstBeat => one.Api == Beat && one.Field("MemberEpoch") == "0";
+
+        public bool IsLeaving => one.Api == Leave
+            ? Exchange.ObjectsOf(one.Answer).Any(entry => entry.ContainsKey("MemberId") && entry["Error"] is null)
+                || one is { HasSucceeded: true, Version: < 3 }
+            : one is { Api: Beat, HasSucceeded: true } && one.Field("MemberEpoch") == "-1";
+
+        /// <summary>The timestamps of a request's records. Their texts sort like the times.</summary>
+        public IEnumerable<string> Times =>
+            one.Request.Split('@').Select(rest => rest.Split(',', '}')[0].Replace("+h", ""))
+                .Where(time => time is "-1" or "tomorrow" or ['t', '+', _]);
+
+        /// <summary>The partitions that the answer has without an error.</summary>
+        public IEnumerable<JsonObject> Served =>
+            Exchange.ObjectsOf(one.Answer).Where(entry => entry["Index"] is not null && entry["Error"] is null);
+
+        /// <summary>The partitions that a heartbeat's answer assigns.</summary>
+        public string[] Share =>
+        [
+            .. from topic in Exchange.ObjectsOf(one.Answer)
+               from index in topic["Partitions"] as JsonArray ?? []
+               select $"{topic["TopicId"]}-{index}",
+        ];
+
+        public bool IsFromSenderOf(Exchange other) => one.Member is { } id && id == other.Member
+            || one.Instance is { } instance && instance == other.Instance;
+    }
+
+    extension(Moment m)
+    {
+        /// <summary>The earlier requests that our server has accepted. A delayed one comes again with its answer.
+        /// </summary>
+        public IEnumerable<Exchange> Accepted =>
+            from one in m.Before
+            where one.HasSucceeded || one.MayHaveChanged || one.IsLeaving
+            let sent = one.Kind == ExchangeKind.Arrival && one.Api is Join or Sync
+                ? m.Before.First(earlier => earlier.Request.Split(' ')[0] == one.Request.Split(' ')[^1])
+                : null
+            select sent is null ? one : sent with { Answer = one.Answer };
+
+        /// <summary>The accepted heartbeats of this request's member.</summary>
+        public List<Exchange> Beats => [.. m.Accepted.Where(one => one.Api == Beat && one.Member == m.Our.Member)];
+
+        /// <summary>The assignments that this request's member has been told.</summary>
+        public List<Exchange> Told => m.Beats.FindAll(one => one.Gave("Assignment="));
+
+        /// <summary>Whether our answer repeats the member's assignment, although it hasn't asked for that.</summary>
+        public bool Retells => m.Our is { Api: Beat, IsFirstBeat: false } && m.Told is [.., var last]
+            && m.Our.Answered("Assignment") == last.Answered("Assignment")
+            && !(m.Sent("TopicPartitions=") && m.Our.Field("RebalanceTimeoutMs") != "-1"
+                && m.Sent("SubscribedTopicNames="));
+
+        public bool HasConsumers => m.Accepted.Where(one => one.IsFirstBeat).Any(first =>
+            !m.Accepted.Last(one => (one.Api == Beat || one.IsLeaving) && one.IsFromSenderOf(first)).IsLeaving);
+
+        public bool IsMixed => m.Accepted.Any(one => one.Api == Beat) && m.Accepted.Any(one => one.Api == Join);
+
+        /// <summary>Whether a classic group's leader has assigned, and no rebalance has begun since. A JoinGroup
+        /// begins one if it waits, or if its answer asks for an assignment.</summary>
+        public bool IsStable => m.Accepted.LastOrDefault(one => one is { Api: Sync, IsWaiting: false } || one.IsLeaving
+            || one.Api == Join && (one.IsWaiting || one.Gave("Members=") && !one.Gave("SkipAssignment=true")))
+            is { Api: Sync };
+
+        /// <summary>Whether a member has joined a classic group since one has left it.</summary>
+        public bool HasSurelyMembers =>
+            m.Accepted.LastOrDefault(one => one.Api == Join || one.IsLeaving) is { Api: Join };
+
+        /// <summary>The member ids that were given out, but haven't joined or left yet.</summary>
+        public IEnumerable<string?> UnusedIds => m.Before.Where(one => one.Fails("MEMBER_ID_REQUIRED"))
+            .Select(one => one.Member).Except(m.Accepted.Where(one => one.Api is Join or Leave).Select(o => o.Member));
+
+        public IEnumerable<Exchange> SinceGroupDeletion =>
+            m.Before.Reverse().TakeWhile(one => one is not { Api: "DeleteGroups", HasSucceeded: true });
+
+        /// <summary>The earlier batches of this request's producer for the same partition.</summary>
+        public IEnumerable<Exchange> Batches => m.Before.Where(one => one.Api == "Produce"
+            && one.Field("ProducerId") == m.Our.Field("ProducerId") && m.PartitionOf(one) == m.PartitionOf(m.Our));
+
+        /// <summary>The batch that our server has taken this one to repeat.</summary>
+        public Exchange? Original => m.Our is not { Api: "Produce", HasSucceeded: true } || !m.Sent("Sequence=") ? null
+            : m.Batches.FirstOrDefault(one => one.Answered("BaseOffset") == m.Our.Answered("BaseOffset"));
+
+        /// <summary>The exchanges since an earlier transaction of this request's id has ended.</summary>
+        public IEnumerable<Exchange> InTransaction => m.Before.Reverse().TakeWhile(one =>
+            one is not { Api: "EndTxn" or "InitProducerId", HasSucceeded: true }
+            || one.Field("TransactionalId") is { } id && id != m.Our.Field("TransactionalId"));
+
+        /// <summary>Topics are numbered in the order of their creation.</summary>
+        public string? TopicOf(Exchange one) => one.Field("TopicId") is not { } id ? one.Field("Name")
+            : m.Accepted.Where(created => created.Api == "CreateTopics").Where((_, i) => id == $"topic#{i + 1}")
+                .FirstOrDefault()?.Field("Name");
+
+        public string PartitionOf(Exchange one) => $"{m.TopicOf(one)}-{one.Field("Index")}";
+
+        public Moment At(Exchange earlier) =>
+            new(m.Survey, m.Transcript, m.Transcript.IndexOf(earlier, 0, ReferenceEqualityComparer.Instance!));
+    }
+}

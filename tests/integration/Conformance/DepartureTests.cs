@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Reference.Conformance;
+using Reference.Conformance.Kafka;
+using Reference.Conformance.ZooKeeper;
+using Reference.Hosting;
+using Reference.Integration.Clients;
+using Reference.Integration.ZooKeeper.Servers;
+using Xunit.Abstractions;
+
+namespace Reference.Integration.Conformance;
+
+/// <summary>A departure excuses Apache's answer, and no other.</summary>
+public sealed class DepartureTests(ITestOutputHelper output)
+{
+    private const string Wrong = "wrong";
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task Each_change_to_an_excused_answer_of_Kafka_is_a_difference()
+    {
+        var recording = Recording.Load(Installed.InRepository("tests/integration/Conformance/kafka-4.3.json.gz"));
+
+        await ChangeExcusedAnswersAsync(new KafkaProtocol(), recording.Survey, null, recording,
+            recording.Conversations.Keys.Select(number => new Script(recording.Seed, number)));
+    }
+
+    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Full")]
+    public async Task Each_change_to_an_excused_answer_of_ZooKeeper_is_a_difference()
+    {
+        await using var apache = await ApacheZooKeeper.StartAsync(null, "maxSessionTimeout=60000", "forceSync=no");
+        var (protocol, theirs) = (new ZooKeeperProtocol(), EndpointAt(apache.Connect));
+        var survey = await protocol.SurveyAsync(new(theirs, new(1, 0), "conform-", TimeSpan.Zero, null, default));
+
+        await ChangeExcusedAnswersAsync(
+            protocol, survey, theirs, null, Enumerable.Range(0, 120).Select(number => new Script(1, number)));
+    }
+
+    private async Task ChangeExcusedAnswersAsync(
+        Protocol protocol, Survey survey, Endpoint? theirs, Recording? recording, IEnumerable<Script> scripts)
+    {
+        var (cluster, address) = await protocol.StartOursAsync(survey);
+        await using var started = cluster;
+        var pair = new ServerPair(protocol, survey, "conform-00000000-", EndpointAt(address))
+        {
+            Theirs = theirs,
+            Recording = recording,
+        };
+        ConcurrentBag<Trial> trials = [];
+        await Parallel.ForEachAsync(scripts, new ParallelOptions { MaxDegreeOfParallelism = 8 },
+            async (script, stop) => trials.Add(await pair.TryAsync(script, TimeSpan.Zero, stop)));
+
+        var (answers, changes, missed) = (0, 0, new List<string>());
+        foreach (var trial in trials)
+            foreach (var excused in trial.Explained.DistinctBy(one => one.Difference.Before.Length))
+            {
+                var (at, their) = (excused.Difference.Before.Length, excused.Difference.Their);
+                var changed = ChangesOf(their.Answer).Where(one => !JsonNode.DeepEquals(one, their.Answer)
+                    && !JsonNode.DeepEquals(one, excused.Difference.Our.Answer)).DistinctBy(Exchange.Text).ToList();
+                Assert.InRange(changed.Count, 10, int.MaxValue);
+                (answers, changes) = (answers + 1, changes + changed.Count);
+                missed.AddRange(
+                    from answer in changed
+                    let transcript = trial.Theirs[..at].Add(their with { Answer = answer })
+                    where !Trial.Of(excused.Script, survey, trial.Ours, transcript, protocol.Departures).Unexplained
+                        .Any(one => one.Difference.Before.Length == at)
+                    select $"{excused.Departure!.Topic}, case {excused.Script}: {Exchange.Text(answer)}");
+            }
+
+        output.WriteLine($"{answers} excused answers, {changes} changes, {missed.Count} missed");
+        Assert.InRange(answers, 20, int.MaxValue);
+        Assert.Empty(missed);
+        // Only the recording is of one known version, which has each departure.
+        if (recording is null) return;
+        Assert.Empty(
+            from trial in trials
+            from at in Enumerable.Range(0, trial.Theirs.Length)
+            where JsonNode.DeepEquals(trial.Ours[at].Answer, trial.Theirs[at].Answer)
+            from wrong in Departure.PredictionsAt(new(survey, trial.Ours, at), protocol.Departures).Skip(1)
+            select $"{wrong.Departures[0].Topic} would excuse what Kafka doesn't answer to {trial.Ours[at].Request}");
+    }
+
+    /// <summary>Loses the answer, refuses the request, and spoils each part of the answer in turn.</summary>
+    private static IEnumerable<JsonNode> ChangesOf(JsonNode answer) =>
+    [
+        Exchange.Closed, Exchange.TimedOut, Exchange.Never, "malformed answer",
+        .. Spoilt(answer as JsonObject ?? []),
+    ];
+
+    private static IEnumerable<JsonNode> Spoilt(JsonNode? node)
+    {
+        switch (node)
+        {
+            case JsonObject fields:
+                foreach (var error in (string[])["CORRUPT_MESSAGE", "POLICY_VIOLATION", "SystemError", "SessionMoved"])
+                    yield return Changed(fields, copy => copy[Exchange.Error] = error);
+                yield return Changed(fields, copy => copy["Extra"] = Wrong);
+                yield return Changed(fields, copy => copy["Entries"] = new JsonArray(Wrong));
+                foreach (var (name, value) in fields)
+                {
+                    if (value is not null) yield return Changed(fields, copy => copy.Remove(name));
+                    foreach (var spoilt in Spoilt(value)) yield return Changed(fields, copy => copy[name] = spoilt);
+                }
+                break;
+            case JsonArray items:
+                foreach (var (i, item) in items.Index())
+                {
+                    yield return Changed(items, copy => copy.Insert(i, item!.DeepClone()));
+                    // A fetch may lack its last batches.
+                    if (i < items.Count - 1) yield return Changed(items, copy => copy.RemoveAt(i));
+                    foreach (var spoilt in Spoilt(item)) yield return Changed(items, copy => copy[i] = spoilt);
+                }
+                break;
+            default:
+                yield return Wrong;
+                yield return $"{node}7";
+                break;
+        }
+    }
+
+    private static T Changed<T>(T node, Action<T> change) where T : JsonNode
+    {
+        var copy = (T)node.DeepClone();
+        change(copy);
+        return copy;
+    }
+
+    private static Endpoint EndpointAt(string address) =>
+        new(TcpNetwork.Instance, "127.0.0.1", new Uri($"tcp://{address}").Port, TimeSpan.FromSeconds(60));
+}
