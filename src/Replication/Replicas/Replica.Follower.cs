@@ -10,8 +10,8 @@ public partial class Replica
     /// <summary>If a follower has lost records from its disk, it deletes its whole log so that it can copy the leader's
     /// log from the start.</summary>
     /// <remarks>The lost records may leave a hole in the middle of the log. A comparison of leader epochs wouldn't show
-    /// this hole. But the follower waits until its leader has answered: a dead one may come back with even less.
-    /// </remarks>
+    /// this hole. But the follower waits until its leader has answered, because a crashed leader may restart with
+    /// fewer records. For the same reason, a follower that has lost everything asks too.</remarks>
     [Rule("REPL-DISK-1")]
     protected virtual Step DropIncomplete(ReplicaState s) =>
         s.IsIncomplete ? ResetLog(s with { IsIncomplete = false }, 0) : new(s, []);
@@ -20,7 +20,7 @@ public partial class Replica
     /// the follower's last epoch. The follower deletes no records until the response arrives.</summary>
     [Rule("REPL-TRUNC-1")]
     protected virtual Step BeginTruncation(ReplicaState s) =>
-        s.Log.Epochs.Last == LeaderEpoch.None ? StartFetching(s) : RequestEpochEnd(s);
+        s.Log.Epochs.Last == LeaderEpoch.None && !s.IsIncomplete ? StartFetching(s) : RequestEpochEnd(s);
 
     /// <summary>Takes the last leader epoch in the follower's log, and asks the leader where this epoch ends in the
     /// leader's log.</summary>

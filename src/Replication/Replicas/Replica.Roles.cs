@@ -152,7 +152,6 @@ public partial class Replica
     protected virtual Step Follow(ReplicaState s) =>
         StepDown(s, ReplicaTrigger.LeaderNamed)
             .Then(new SetAlarm(ReplicaAlarm.Checkpoint))
-            .Then(n => n.Log.Epochs.Last == LeaderEpoch.None ? DropIncomplete(n) : new(n, []))
             .Then(BeginTruncation);
 
     /// <summary>The partition has no leader, so the replica waits for the next leader epoch.</summary>

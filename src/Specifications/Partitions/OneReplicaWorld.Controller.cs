@@ -130,7 +130,7 @@ internal sealed partial class OneReplicaWorld
             Learn(command.State);
             (_hasRole, _epoch, _endAtElection) = (true, command.State.LeaderEpoch, Disk.End);
             _mayLackRecords &= !Leads && Candidates(_known!).Contains(Me);
-            _isIncomplete &= !Leads && !(Follows && _host.Request is not AskEpochEnd && Disk.End == 0);
+            _isIncomplete &= !Leads;
         }
         Learn(command.State);
         _replicas = command.Replicas;

@@ -107,7 +107,6 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
             !isStale || (step.State == before._host.State && step.Effects.All(IsRefusal)));
         Require("REPL-TRUNC", "only a producer, a leader's response or a deletion changes a log",
             (Disk.Start, Disk.End) == (before.Disk.Start, before.Disk.End)
-                || (_isIncomplete && before._host.State.Log.Epochs.Last == LeaderEpoch.None)
                 || input is ProduceReceived or TransactionVerified or DeleteRecordsReceived or FetchAnswered
                 or EpochEndAnswered or StopReplicaReceived { Delete: true });
         CheckCommand(input, step.Effects, isStale);

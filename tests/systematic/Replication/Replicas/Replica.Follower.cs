@@ -31,6 +31,17 @@ public class ReplicaFollowerTests
         Assert.False(following.State.IsIncomplete);
     }
 
+    [Fact, Trait("Rule", "REPL-DISK-1")]
+    public void A_follower_that_has_lost_its_whole_log_stays_incomplete_until_its_leader_answers()
+    {
+        var asking = Rules.Recover(ReplicaLog.Empty, MinTwo, cleanly: true, isIncomplete: true)
+            .After(new LeaderAndIsrReceived(State(2, 3, [new(2)]), All, 1000));
+        Assert.True(asking.IsIncomplete);
+        var following = asking.Take(End(-1, -1, -1));
+        Assert.Contains(new Fetch(new(2), new(3), 0), following.Effects);
+        Assert.False(following.State.IsIncomplete);
+    }
+
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
     public void A_follower_truncates_to_the_earlier_end_of_the_epoch()
     {
