@@ -15,7 +15,7 @@ internal sealed class LogProducers
     /// </summary>
     public const int AbortsKept = 250;
 
-    /// <summary>These take about 5 MB. If more producers take turns, each batch costs an allocation.</summary>
+    /// <summary>This many take about 5 MB. With more active producers, each batch costs an allocation.</summary>
     private const int MaxBuffers = 20_000;
 
     private readonly Dictionary<long, Recent> _recent = [];

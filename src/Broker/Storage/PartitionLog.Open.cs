@@ -36,12 +36,14 @@ public sealed partial class PartitionLog
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
         var isRestored = lostPower && disk.Exists(RestoredFolder.Mark);
+        var isGapless = entry is { IsGapless: true };
+        var mayBeCompacted = settings.Compacts || !isGapless;
+        var hasLostData = isRestored && RestoredSegments.RemoveOverlaps(segments, mayBeCompacted, entry, log);
         var failure = !lostPower ? null
             : new PowerFailure(Math.Max(recoveryPoint, entry?.Durable ?? 0), entry) { IsRestored = isRestored };
         if (failure is not null && !lacksSegments && TornSegment.IndexIn(segments, failure) is >= 0 and var torn)
             DeleteAfter(torn, segments, disk, entry, log);
-        var isGapless = entry is { IsGapless: true };
-        var hasLostData = !isGapless && ReportShortSegments(segments, entry, log);
+        hasLostData |= !isGapless && ReportShortSegments(segments, entry, log);
         var knownEnd = failure?.FlushedUpTo ?? Math.Max(recoveryPoint, entry?.End ?? 0);
         var found = new List<(int Epoch, long StartOffset)>();
         for (var i = 0; i < segments.Count; i++)
@@ -50,8 +52,9 @@ public sealed partial class PartitionLog
                 isLast: segments.Skip(i + 1).All(later => later.Log.Length == 0 && later.BaseOffset > knownEnd));
             DeleteCopied(segments, i);
         }
-        // A restored ledger is from another moment than its log.
-        if (segments.Count > 0 && !isRestored) SegmentRecovery.CheckLastOffset(segments[^1], knownEnd);
+        // A backup copies the ledger at another time than the log, so a gap from compaction can look like damage.
+        if (segments.Count > 0 && !(isRestored && mayBeCompacted))
+            SegmentRecovery.CheckLastOffset(segments[^1], knownEnd);
         while (!stoppedCleanly && segments is [.., var before, { Size: 0 } last]
             && Math.Max(before.NextOffset, knownEnd) < last.BaseOffset)
         {

@@ -42,7 +42,7 @@ internal static class RestoredFolder
             disk.Delete(LogFolder.BootIdFile);
             disk.Delete(OffsetCheckpoint.RecoveryPoint);
             disk.FlushFolder("");
-            foreach (var partition in found.Partitions) DeleteIndexesAndMergedSegments(disk, $"{partition}");
+            foreach (var partition in found.Partitions) DeleteIndexes(disk, $"{partition}");
         }
         if (disk.Exists(EpochFile)) disk.Delete(EpochFile);
     }
@@ -57,33 +57,13 @@ internal static class RestoredFolder
             && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : null;
     }
 
-    /// <summary>Each file was copied at another moment. So the indexes are rebuilt, and a segment goes if compaction
-    /// has merged it into an earlier one meanwhile.</summary>
-    private static void DeleteIndexesAndMergedSegments(IDisk disk, string folder)
+    /// <summary>Each file was copied at another moment, so the indexes are rebuilt.</summary>
+    private static void DeleteIndexes(IDisk disk, string folder)
     {
-        var bases = disk.List(folder).Select(LogFiles.OfSegment).Where(file => file is (_, Segment.LogSuffix))
-            .Select(file => file!.Value.BaseOffset).Order().ToList();
-        for (var (at, mergedUpTo) = (0, 0L); at < bases.Count; at++)
-        {
-            using var segment = Segment.Open(disk, folder, bases[at]);
-            if (bases[at] < mergedUpTo) segment.Delete();
-            else if (at + 1 < bases.Count) mergedUpTo = MergedUpTo(segment, next: bases[at + 1]);
-        }
         foreach (var name in disk.List(folder).Where(IsDerived)) disk.Delete($"{folder}/{name}");
         disk.FlushFolder(folder);
 
         static bool IsDerived(string name) => name is CompactionProgress.Name
             || LogFiles.OfSegment(name) is (_, Segment.IndexSuffix or Segment.TimeIndexSuffix);
-    }
-
-    /// <summary>Returns the end of a segment that has merged the next one, or 0. One batch beyond the next segment's
-    /// start proves nothing, because a base offset has no checksum. Recovery judges that (LOG-COMPACT-5).</summary>
-    private static long MergedUpTo(Segment segment, long next)
-    {
-        using var scanner = BatchScanner.Near(segment, next - 1);
-        var (overlapping, end) = (0, 0L);
-        while (scanner.MoveNext(verify: true))
-            if (scanner.LastOffset >= next) (overlapping, end) = (overlapping + 1, scanner.LastOffset + 1);
-        return overlapping > 1 ? end : 0;
     }
 }

@@ -195,20 +195,28 @@ public sealed class Restores : ConfiguredCluster
         Assert.Equal(Records, await NextOffset(await Start(1)));
     }
 
-    [Fact, Trait("Rule", "LOG-DIR-9")]
-    public async Task A_damaged_base_offset_in_a_restored_log_stops_the_start_and_deletes_no_segment()
+    [Theory, InlineData(2, 200), InlineData(2, 4), InlineData(5, 200), Trait("Rule", "LOG-DIR-9")]
+    public async Task A_damaged_base_offset_in_a_restored_log_stops_the_start_and_deletes_no_segment(
+        int offset, byte damaged)
     {
         await Fill(1);
-        using (var segment = File.OpenWrite(Folder.At($"1/t-0/{2:D20}.log")))
-        {
-            segment.Position = 6;
-            segment.WriteByte(1);
-        }
-        File.WriteAllText(Folder.At("1/.restored"), "");
+        RestoreWithBaseOffset(offset, damaged);
 
         await Assert.ThrowsAsync<CorruptFileException>(() => Start(1));
 
         Assert.Equal(Records, Directory.GetFiles(Folder.At("1/t-0"), "*.log").Length);
+    }
+
+    [Fact, Trait("Rule", "LOG-DIR-9")]
+    public async Task One_overlapping_batch_of_a_restored_log_that_may_be_compacted_costs_only_that_batch()
+    {
+        await Fill(1);
+        RestoreWithBaseOffset(2, 200);
+        File.Delete(Folder.At("1/log-ledger"));
+
+        Assert.Equal(Records, await NextOffset(await Start(1)));
+
+        Assert.Contains(_warnings, line => line.Contains("and a gap below 3"));
     }
 
     [Fact, Trait("Rule", "LOG-DIR-9")]
@@ -248,6 +256,14 @@ public sealed class Restores : ConfiguredCluster
         ProducePartitionResult? result = null;
         await Until(async () => (result = await Produce(leader, "t", Batch)).Error == ErrorCode.None);
         return result!.BaseOffset;
+    }
+
+    private void RestoreWithBaseOffset(int offset, byte damaged)
+    {
+        using var segment = File.OpenWrite(Folder.At($"1/t-0/{offset:D20}.log"));
+        segment.Position = sizeof(long) - 1;
+        segment.WriteByte(damaged);
+        File.WriteAllText(Folder.At("1/.restored"), "");
     }
 
     private void RemoveSegments(int broker, params long[] baseOffsets)

@@ -1,0 +1,57 @@
+using Microsoft.Extensions.Logging;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>A backup can have a segment from after a compaction, and also the later ones that were merged into it.
+/// </summary>
+[Rule("LOG-DIR-9")]
+internal static class RestoredSegments
+{
+    /// <summary>Deletes the merged segments, and returns whether a batch was lost.</summary>
+    /// <remarks>A base offset has no checksum, so only a second batch beyond the next segment's start proves a merge. A
+    /// single one may be damaged. If it isn't, the later segments have it too, unless the backup lacks its segment.
+    /// </remarks>
+    public static bool RemoveOverlaps(List<Segment> segments, bool mayBeCompacted, LedgerEntry? entry, ILogger log)
+    {
+        var hasLost = false;
+        for (var at = 0; at + 1 < segments.Count; at++)
+        {
+            var (segment, next) = (segments[at], segments[at + 1].BaseOffset);
+            var (batches, position, end) = OverlapOf(segment, next);
+            if (batches > 1)
+            {
+                var merged = segments.Skip(at + 1).TakeWhile(later => later.BaseOffset < end).ToList();
+                merged.ForEach(later => later.Delete());
+                segments.RemoveRange(at + 1, merged.Count);
+            }
+            else if (batches == 1)
+            {
+                if (!mayBeCompacted) throw SegmentRecovery.Corrupt(segment, position,
+                    $"a batch ends at offset {end - 1}, but the next segment begins at {next}");
+                log.LogError("{File}: the last batch overlaps the next segment, because compaction ran during the "
+                    + "backup or its offset is damaged. The broker removes that batch", segment.FullPath);
+                entry?.NoteLoss();
+                segment.Log.SetLength(position);
+                segment.Log.Flush();
+                hasLost = true;
+            }
+        }
+        return hasLost;
+    }
+
+    /// <summary>Counts the intact batches that reach <paramref name="next"/>, and finds where they begin in the file
+    /// and at which offset they end.</summary>
+    private static (int Batches, int Position, long End) OverlapOf(Segment segment, long next)
+    {
+        using var scanner = new BatchScanner(segment, 0);
+        var (batches, position, end) = (0, 0, 0L);
+        while (scanner.MoveNext(verify: true))
+        {
+            if (scanner.LastOffset < next) continue;
+            if (batches++ == 0) position = scanner.Position;
+            end = scanner.LastOffset + 1;
+        }
+        // A batch that follows a raised offset seems to go back. Recovery reports that.
+        return scanner.FollowsMisplacedBatch ? default : (batches, position, end);
+    }
+}
