@@ -8,7 +8,6 @@ using Reference.Coyote.Harnesses;
 using Reference.Coyote.Replacements;
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
-using Reference.Coyote.Suites;
 
 namespace Reference.Coyote;
 

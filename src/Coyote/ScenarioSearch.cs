@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Microsoft.Coyote;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
 using Reference.Coyote.Scenarios;
-using Reference.Coyote.Suites;
 
 namespace Reference.Coyote;
 

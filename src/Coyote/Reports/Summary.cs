@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Reference.Coyote.Assemblies;
 
-namespace Reference.Coyote.Suites;
+namespace Reference.Coyote.Reports;
 
 /// <summary>The file in the output folder that says what Coyote has done with each test of this process.</summary>
 internal static class Summary
