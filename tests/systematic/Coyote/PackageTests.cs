@@ -15,7 +15,6 @@ public sealed class PackageTests : PackageUser
         var verdicts = await Dotnet(cases, "test");
         Assert.True(Regex.IsMatch(verdicts, @"Failed: +1, Passed: +\d\d+, Skipped: +0"), verdicts);
         Assert.Contains("Failed Cases.Replayed.No_deposit_is_lost", verdicts, StringComparison.Ordinal);
-        Assert.Matches(@"Coyote: \d\d+ explored, \d\d+ in every schedule", verdicts);
         Assert.DoesNotContain("in run 1.", verdicts, StringComparison.Ordinal);
 
         var stamp = Path.Combine(cases, "obj/Debug/net10.0/rewritten/rewritten.stamp");
@@ -52,6 +51,7 @@ public sealed class PackageTests : PackageUser
 
         var verdicts = await Dotnet(Path.Combine(_folder, "Skipping"), "test");
         Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +2, Skipped: +0"), verdicts);
+        Assert.Matches(@"Coyote: [1-9] explored, \d in every schedule", verdicts);
     }
 
     [Theory, Trait("Tier", "Nightly"), InlineData(false), InlineData(true)]
