@@ -51,7 +51,6 @@ public sealed class PackageTests : PackageUser
 
         var verdicts = await Dotnet(Path.Combine(_folder, "Skipping"), "test");
         Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +2, Skipped: +0"), verdicts);
-        Assert.Matches(@"Coyote: [1-9] explored, \d in every schedule", verdicts);
     }
 
     [Theory, Trait("Tier", "Nightly"), InlineData(false), InlineData(true)]
@@ -85,5 +84,6 @@ public sealed class PackageTests : PackageUser
 
         var verdicts = await Dotnet(Path.Combine(_folder, "Web"), "test");
         Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +5, Skipped: +0"), verdicts);
+        Assert.Matches(@"Coyote: [1-9] explored, \d in every schedule", verdicts);
     }
 }
