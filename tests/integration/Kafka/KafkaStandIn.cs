@@ -147,6 +147,10 @@ internal sealed class KafkaStandIn : IRequestHandler, IAsyncDisposable
         LeaderAndIsrRequest => new LeaderAndIsrResponse(),
         ListOffsetsRequest { Topics: [{ Partitions: [{ Timestamp: -2 }] }] } =>
             new ListOffsetsResponse { Topics = [new() { Name = "t", Partitions = [new() { Offset = LogStart }] }] },
+        OffsetForLeaderEpochRequest => new OffsetForLeaderEpochResponse
+        {
+            Topics = [new() { Name = "t", Partitions = [new() { LeaderEpoch = -1, EndOffset = -1 }] }],
+        },
         FetchRequest { Topics: [var topic] } => Refuse(topic),
         _ => (Message?)null,
     });
