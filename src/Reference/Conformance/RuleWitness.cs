@@ -60,8 +60,12 @@ internal sealed class RuleWitness
         TCore core, Func<TCore, Func<TState, TInput, Step<TState, TEffect>>> takeOf) where TCore : class =>
         new((before, input) =>
         {
-            lock (_lock)
-                if (_log is not null) takeOf(RuleRecorder.Wrap(core, _log))(before, input);
+            // Only this property, asked here, lets the native compiler leave out the recorder.
+            if (RuntimeFeature.IsDynamicCodeSupported)
+            {
+                lock (_lock)
+                    if (_log is not null) takeOf(RuleRecorder.Wrap(core, _log))(before, input);
+            }
         });
 
     private record Observer<TState, TInput, TEffect>(Action<TState, TInput> Retake)
