@@ -24,6 +24,7 @@ internal sealed class BroadcastHost : IDisposable
             new(disk, recovered, settings.SnapRetainCount, loop.OnPersisted, clock, loggers.CreateLogger("storage"))
             {
                 IdStored = loop.OnIdStored,
+                KeepsHeadroom = settings.IsBehindController,
             };
         if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
         _peers = OpenPort(loop.PeerAddress?.Port ?? 0,

@@ -127,10 +127,16 @@ internal sealed partial class BroadcastLoop
     private void OnSnapshotWritten(SnapshotWritten written)
     {
         _isTakingSnapshot = false;
-        _snapshots.Written(written.Bytes);
-        if (_settings.HostsMachine && !_settings.IsStandalone && written.Bytes > PeerLink.MaxSnapshotBytes / 4 * 3)
+        if (written.Bytes is not { } bytes)
+        {
+            _logger.LogWarning("skipped a snapshot, because the disk of {Folder} is nearly full. Free some space",
+                _settings.DataDir);
+            return;
+        }
+        _snapshots.Written(bytes);
+        if (_settings.HostsMachine && !_settings.IsStandalone && bytes > PeerLink.MaxSnapshotBytes / 4 * 3)
             _logger.LogWarning("the snapshot has {Bytes} bytes. Beyond {Limit}, a server that has fallen behind can't "
-                + "copy it from its leader: delete data", written.Bytes, PeerLink.MaxSnapshotBytes);
+                + "copy it from its leader: delete data", bytes, PeerLink.MaxSnapshotBytes);
         Take(new SnapshotTaken(written.Zxid));
     }
 

@@ -272,7 +272,8 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     private sealed record LinkEnded(string Why);
 
-    private sealed record SnapshotWritten(Zxid Zxid, long Bytes);
+    /// <param name="Bytes">Null if the snapshot was skipped, because the disk has no room for it.</param>
+    private sealed record SnapshotWritten(Zxid Zxid, long? Bytes);
 
     private sealed record Stopped;
 }

@@ -15,6 +15,10 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>A snapshot is synced in steps of this size, because a sync of the log has to wait for it.</summary>
     private const int SnapshotStepBytes = 4 << 20;
 
+    /// <summary>What a controller's snapshot leaves free for the logs and small files: a quarter of a node's reserve.
+    /// </summary>
+    private const int HeadroomBytes = 4 << 20, SmallDiskHeadroomDivisor = 32;
+
     private readonly IDisk _disk;
     private readonly IClock _clock;
     private readonly ILogger _logger;
@@ -64,6 +68,10 @@ public sealed class EnsembleStorage : IDisposable
     internal void AddUnsyncedChange(Action<IDisk> change) => _inbox.Add(change);
 
     internal Action<EnsembleId> IdStored { get; init; } = _ => { };
+
+    /// <summary>Whether snapshots respect the free space. A controller must keep running on a full disk, because it is
+    /// needed to delete a topic.</summary>
+    internal bool KeepsHeadroom { get; init; }
 
     /// <summary>Starts the queued writes. If earlier writes are still in progress, the queued writes begin after
     /// them.</summary>
@@ -122,10 +130,12 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>Writes a snapshot of the server's state to disk, while other writes continue. Afterwards, the storage
     /// deletes old log files and snapshots, and begins a new log file.</summary>
     /// <returns>The length of the snapshot in bytes.</returns>
-    public Task<long> TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts) =>
-        TakeSnapshotAsync(zxid, parts, null);
+    public async Task<long> TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts) =>
+        await TakeSnapshotAsync(zxid, parts, null).ConfigureAwait(false) ?? 0;
 
-    internal async Task<long> TakeSnapshotAsync(
+    /// <returns>The length of the snapshot in bytes, or null if it was skipped for lack of room.</returns>
+    [Rule("LIMIT-DISK-13")]
+    internal async Task<long?> TakeSnapshotAsync(
         Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
         await Task.Yield();     // off the event loop, which must not wait for the disk
@@ -135,6 +145,11 @@ public sealed class EnsembleStorage : IDisposable
         {
             foreach (var part in parts)
             {
+                if (!HasRoomFor(part.Length))
+                {
+                    file.Discard();
+                    return null;
+                }
                 file.Write(part.Span);
                 bytes += part.Length;
                 if (bytes - synced >= SnapshotStepBytes)
@@ -215,6 +230,7 @@ public sealed class EnsembleStorage : IDisposable
         if (LoopScope.IsInsideAny) await Task.Yield();      // Only a FileDisk has a thread of its own.
         LoopBudget.AssertOutside("write", SnapshotFile.NameOf(write.Zxid));
         if (write.Content.Members is { } members) SaveFounders(members.Founders);
+        if (!HasRoomFor(SplitSnapshot.LengthOf(write.Content.Bytes))) DeleteSpareSnapshots();
         using var file = SnapshotFile.BeginInstall(_disk, write.Zxid, write.Content.Members);
         foreach (var part in SplitSnapshot.PartsOf(write.Content.Bytes)) file.Write(part.Span);
         await file.CompleteAsync().ConfigureAwait(false);
@@ -239,11 +255,29 @@ public sealed class EnsembleStorage : IDisposable
         old.Dispose();
     }
 
+    private bool HasRoomFor(long bytes) => !KeepsHeadroom || WatchedDisk.Beneath(_disk).Space is not var (total, usable)
+        || usable - bytes >= Math.Min(HeadroomBytes, total / SmallDiskHeadroomDivisor);
+
+    /// <summary>Deletes all snapshots except the newest, which is the only one that recovery reads.</summary>
+    [Rule("LIMIT-DISK-13")]
+    private void DeleteSpareSnapshots()
+    {
+        var spares = Snapshots().SkipLast(1);
+        _disk.FlushFolder(StorageNames.Folder);     // The newest may have been renamed just now.
+        foreach (var zxid in spares)
+        {
+            _disk.Delete(SnapshotFile.NameOf(zxid));
+            _logger.LogWarning("deleted the old snapshot of {Zxid}, because the disk is nearly full", zxid);
+        }
+    }
+
+    private List<Zxid> Snapshots() => Recovery.Zxids(_disk, "snapshot.").FindAll(zxid =>
+        ForeignFiles.StartOf(_disk, SnapshotFile.NameOf(zxid)).AsSpan().StartsWith(FormatMark.OfSnapshot));
+
     private void Purge()
     {
         LoopBudget.AssertOutside("purge", StorageNames.Folder);
-        var snapshots = Recovery.Zxids(_disk, "snapshot.").FindAll(zxid =>
-            ForeignFiles.StartOf(_disk, SnapshotFile.NameOf(zxid)).AsSpan().StartsWith(FormatMark.OfSnapshot));
+        var snapshots = Snapshots();
         if (snapshots.Count <= _retain) return;
         var kept = snapshots[^_retain];
         foreach (var zxid in snapshots.SkipLast(_retain)) _disk.Delete(SnapshotFile.NameOf(zxid));

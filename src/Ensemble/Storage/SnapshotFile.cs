@@ -83,6 +83,9 @@ public sealed class SnapshotFile : IDisposable
         _disk.FlushFolder(StorageNames.Folder);
     }
 
+    /// <summary>Deletes the unfinished file.</summary>
+    internal void Discard() => _disk.Delete(Temporary);
+
     /// <summary>Reads the content of the snapshot that contains all transactions up to a given zxid.</summary>
     /// <exception cref="CorruptFileException">The snapshot is damaged.</exception>
     public static ReadOnlyMemory<byte> Read(IDisk disk, Zxid zxid)

@@ -27,6 +27,15 @@ public class RecoveryDrillTests
         Assert.Empty(new[] { "LOG-DIR-9", "LIMIT-DISK-11", "LIMIT-DISK-12", "CTRL-DISK-4" }.Except(runs[0].Covered));
     }
 
+    /// <summary>In this run, each of the controllers' snapshots takes more than half of the reserve.</summary>
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "LIMIT-DISK-13")]
+    public void Nodes_with_large_metadata_keep_running_on_full_disks()
+    {
+        var run = Assert.Single(Correct.RunAll([Plan.Draw(seed: 73874619, minutes: 200).Last()]));
+
+        Assert.Empty(run.Findings);
+    }
+
     [Theory, Trait("Tier", "Full")]
     [InlineData("reused-producer-id", "RestoreMetadata", "lacks the record")]
     [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
