@@ -32,7 +32,9 @@ internal sealed class OffsetsJudge(CoordinatorState was, GroupInput input, Step 
     {
         TransactionalCommitRequested i when OfCommit(was, i, step) is { } refusal => refusal,
         MarkerRequested i when OfMarker(i, step) is { } refusal => refusal,
-        OffsetsRequested { RequiresStable: true } i when OfFetch(was, i, step) is { } refusal => refusal,
+        OffsetsRequested { RequiresStable: true } i when OfFetch(was, i.Group, step) is { } refusal => refusal,
+        Appended i when was.Appends.GetValueOrDefault(i.Append) is ConfirmLeadership fetch
+            && OfFetch(was, fetch.Group, step) is { } refusal => refusal,
         Elected or Resigned when was.Epoch != step.State.Epoch || step.State.Phase == CoordinatorPhase.Idle => null,
         _ => IsOfTransaction(was, input, step.State) ? new OffsetsJudge(was, input, step).OfChanges() : null,
     };
@@ -70,16 +72,16 @@ internal sealed class OffsetsJudge(CoordinatorState was, GroupInput input, Step 
             M.Parcel.create(0, EntryOf(marker))), what);
     }
 
-    private static Refusal? OfFetch(CoordinatorState was, OffsetsRequested i, Step step)
+    private static Refusal? OfFetch(CoordinatorState was, string group, Step step)
     {
         if (step.Effects is not [Answer { Body: OffsetsAnswer { Error: GroupError.None } answer }]) return null;
         var (pending, unstable) = (PendingIn(was), answer.Unstable.ToHashSet());
-        var writing = was.Appends.Values.OfType<StorePendingOffsets>().Where(write => write.Group == i.Group)
+        var writing = was.Appends.Values.OfType<StorePendingOffsets>().Where(write => write.Group == group)
             .SelectMany(write => write.Offsets.Keys).ToHashSet();
         foreach (var (partition, offset) in answer.Offsets.Where(told => !unstable.Contains(told.Partition)))
-            if (M.__default.JudgeGroup(ViewOf(was, pending, (i.Group, partition)),
+            if (M.__default.JudgeGroup(ViewOf(was, pending, (group, partition)),
                 create_Tell(offset?.Offset ?? NoOffset, writing.Contains(partition))) is { is_Allowed: false } guard)
-                return Refused(guard, $"the offset that {i.Group} gets for {partition}");
+                return Refused(guard, $"the offset that {group} gets for {partition}");
         return null;
     }
 

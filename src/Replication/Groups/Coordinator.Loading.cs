@@ -50,7 +50,7 @@ public partial class Coordinator
             OffsetRecord { Value: { } value } r => group with { Offsets = group.Offsets.SetItem(r.Partition, value) },
             OffsetRecord r => group with { Offsets = group.Offsets.Remove(r.Partition) },
             GenerationRecord { Value: { } value } => Restored(group, value),
-            GenerationRecord => Group.New(group.Name, 0) with { Offsets = group.Offsets, Kind = group.Kind },
+            GenerationRecord => group.WithOnlyOffsets(0) with { Kind = group.Kind },
             _ => throw new ArgumentException($"A coordinator can't handle the record {record}.", nameof(record)),
         };
         return Kept(s, folded);
@@ -120,6 +120,8 @@ public partial class Coordinator
             if (pending is StorePendingOffsets undecided)
                 answers.Add(new Answer(undecided.Token, new(GroupError.NotCoordinator)));
             if (pending is StoreMarker marker) answers.Add(new Answer(marker.Token, new(GroupError.NotCoordinator)));
+            if (pending is ConfirmLeadership fetch)
+                answers.Add(new Answer(fetch.Token, new OffsetsAnswer(GroupError.NotCoordinator, [])));
             if (pending is StoreReplacement replacement)
                 answers.Add(new Answer(
                     replacement.Join.Token, JoinAnswer.Refused(GroupError.NotCoordinator, replacement.Join.Member)));

@@ -50,14 +50,23 @@ public partial class Coordinator
         if (i.Member is var (id, epoch) && ConsumerGroupOf(s, i.Group) is { } group
             && ConsumerGroups.FetchError(group, id, epoch) is { } error) return Refuse(s, i, error);
 
-        var offsets = s.Groups.GetValueOrDefault(i.Group)?.Offsets
+        return MustConfirmLeadership(s, i)
+            ? Append(s, new ConfirmLeadership(i.Group, i.Token, i.Partitions),
+                [new OffsetRecord(i.Group, ConfirmLeadership.NoPartition, null)])
+            : AnswerOffsets(s, i.Token, i.Group, i.Partitions, i.RequiresStable);
+    }
+
+    private Step AnswerOffsets(
+        CoordinatorState s, long token, string group, ImmutableArray<TopicPartition>? partitions, bool requiresStable)
+    {
+        var offsets = s.Groups.GetValueOrDefault(group)?.Offsets
             ?? ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty;
-        ImmutableArray<TopicPartition> asked = i.Partitions ?? [.. offsets.Keys];
+        ImmutableArray<TopicPartition> asked = partitions ?? [.. offsets.Keys];
         var answer = new OffsetsAnswer(GroupError.None, [.. asked.Select(p => (p, offsets.GetValueOrDefault(p)))])
         {
-            Unstable = i.RequiresStable ? [.. asked.Intersect(Unstable(s, i.Group))] : [],
+            Unstable = requiresStable ? [.. asked.Intersect(Unstable(s, group))] : [],
         };
-        return new(s, [new Answer(i.Token, answer)]);
+        return new(s, [new Answer(token, answer)]);
     }
 
     /// <summary>The coordinator deletes expired offsets of groups that have no members. If a group then has no offsets

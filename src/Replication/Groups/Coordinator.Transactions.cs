@@ -90,7 +90,8 @@ public partial class Coordinator
             {
                 var group = s.Groups.GetValueOrDefault(name) ?? Group.New(name, nowMs);
                 var offsets = group.Offsets.SetItems(run.Select(o => KeyValuePair.Create(o.Partition, o.Offset)));
-                s = Supersede(s, name, run.Select(o => o.Partition)).With(group with { Offsets = offsets });
+                s = Supersede(s, name, run.Select(o => o.Partition))
+                    .With(group with { Offsets = offsets, UsesTransactions = true });
             }
         }
         return s;
@@ -117,6 +118,14 @@ public partial class Coordinator
     [Rule("TXN-OFFSETS-4")]
     protected virtual IEnumerable<TopicPartition> Unstable(CoordinatorState s, string group) =>
         s.UndecidedOffsets().Where(o => o.Group == group).Select(o => o.Partition);
+
+    /// <summary>Returns whether an OffsetFetch must wait until a new write is committed. A deposed coordinator can't
+    /// commit one, so it can't return an offset that its successor has advanced.</summary>
+    /// <remarks>Groups without transactions don't wait, so that they can still start while the log is unwritable.
+    /// </remarks>
+    [Rule("TXN-OFFSETS-5")]
+    protected virtual bool MustConfirmLeadership(CoordinatorState s, OffsetsRequested i) =>
+        i.RequiresStable && s.Groups.GetValueOrDefault(i.Group) is { UsesTransactions: true };
 
     private static IEnumerable<TopicPartition> PartitionsChangedBy(PendingAppend pending) => pending switch
     {

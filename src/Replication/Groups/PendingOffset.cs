@@ -12,3 +12,12 @@ public sealed partial record StorePendingOffsets(string Group, long Token, long 
 
 /// <summary>A pending write of a marker, which ends a transaction for all groups of the coordinator.</summary>
 public sealed partial record StoreMarker(long Token, long ProducerId, bool Commit) : PendingAppend("");
+
+/// <summary>A pending write that changes nothing, and only shows that this broker still leads the log. An OffsetFetch
+/// with <c>require_stable</c> waits for it.</summary>
+internal sealed partial record ConfirmLeadership(string Group, long Token, ImmutableArray<TopicPartition>? Partitions)
+    : PendingAppend(Group)
+{
+    /// <summary>The write is a tombstone for this partition, which no topic can have.</summary>
+    public static readonly TopicPartition NoPartition = new("", 0);
+}

@@ -59,6 +59,9 @@ public sealed partial record Group(
     /// <summary>A <see cref="ConsumerGroup"/> has members of its own, and looks empty to the classic rules.</summary>
     internal GroupKind Kind { get; init; } = ClassicGroup.Plain;
 
+    /// <summary>Whether a transaction has committed offsets of this group, as far as the log still shows.</summary>
+    internal bool UsesTransactions { get; init; }
+
     internal (string Type, string State) Status => Kind.Status(this);
 
     internal IEnumerable<string> MemberIds => Kind.Clients(this).Select(member => member.Id);
@@ -71,6 +74,10 @@ public sealed partial record Group(
     public static Group New(string name, long nowMs) =>
         new(name, GroupPhase.Empty, null, 0, null, null, ByName<Member>(), ByName<long>(),
             ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty, nowMs, 0, null, false, false);
+
+    /// <summary>Returns a new group with this group's name and offsets.</summary>
+    internal Group WithOnlyOffsets(long nowMs) =>
+        New(Name, nowMs) with { Offsets = Offsets, UsesTransactions = UsesTransactions };
 
     /// <summary>Returns an empty dictionary whose keys are sorted by their character codes. This order is the same on
     /// every machine.</summary>

@@ -28,18 +28,30 @@ internal sealed partial record TransactionWorld
 
     /// <summary>Returns the group's offset, 0 if it has none, or null if the consumer must ask again.</summary>
     private int? FetchOffset(CoordinatorState group, bool requiresStable) =>
-        _cores.Groups.Take(group, OffsetFetch(requiresStable)).Effects
+        AnswerFetch(group, requiresStable).Step.Effects
             is [Answer { Body: OffsetsAnswer { Unstable.IsEmpty: true, Offsets: [var found] } }]
             ? (int)(found.Offset?.Offset ?? 0)
             : null;
+
+    /// <summary>Returns the step that answers an OffsetFetch. A write that confirms the coordinator's leadership is
+    /// committed at once, because it changes nothing.</summary>
+    private (CoordinatorState Before, GroupInput Input, Step<CoordinatorState, GroupEffect> Step) AnswerFetch(
+        CoordinatorState group, bool requiresStable)
+    {
+        var fetch = OffsetFetch(requiresStable);
+        var step = _cores.Groups.Take(group, fetch);
+        if (step.Effects is not [Append write]) return (group, fetch, step);
+        var confirmed = new Appended(write.Number, 0);
+        return (step.State, confirmed, _cores.Groups.Take(step.State, confirmed));
+    }
 
     private TransactionWorld AskGroup(Message m)
     {
         var client = _clients[m.Client];
         if (m.Kind == MessageKind.FetchOffset)
         {
-            var (input, fetch) = (FetchOffset(requiresStable: true)!.Value, OffsetFetch(requiresStable: true));
-            return Objecting(JudgeGroupStep(fetch, _cores.Groups.Take(_group, fetch)))
+            var (input, fetch) = (FetchOffset(requiresStable: true)!.Value, AnswerFetch(_group, requiresStable: true));
+            return Objecting(JudgeGroupStep(fetch.Before, fetch.Input, fetch.Step))
                 .With(m.Client, client with { Stage = ClientStage.Adding, IsWaiting = false, Input = input })
                 .Says(m.Client + 1, () => $"offset {input}", from: NodeOf(m.Partition));
         }
@@ -58,7 +70,7 @@ internal sealed partial record TransactionWorld
     private TransactionWorld Group(Message cause, GroupInput input)
     {
         var step = new CoordinatorNode(_cores.Groups, KeptAlarms.None) { State = _group }.Take(input);
-        var world = Objecting(JudgeGroupStep(input, step.Step)) with { _group = step.Next.State };
+        var world = Objecting(JudgeGroupStep(_group, input, step.Step)) with { _group = step.Next.State };
         foreach (var write in step.Writes)
             world = write.Records is [GenerationRecord members]
                 ? (world with { _membership = members }).Group(cause, new Appended(write.Number, 0))
@@ -69,8 +81,9 @@ internal sealed partial record TransactionWorld
         return world;
     }
 
-    private Objection? JudgeGroupStep(GroupInput input, Step<CoordinatorState, GroupEffect> step) => Objection.Of(
-        ProvedModels.Refuses(_cores.Groups, _group, input, step, _setup.CheckedIds), "The group's coordinator",
+    private Objection? JudgeGroupStep(
+        CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step) => Objection.Of(
+        ProvedModels.Refuses(_cores.Groups, before, input, step, _setup.CheckedIds), "The group's coordinator",
         NodeOf(_setup.Partitions));
 
     private TransactionWorld OnGroupAppended(AnswerProduce e)

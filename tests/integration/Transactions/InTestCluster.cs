@@ -1,8 +1,11 @@
+using System.Net;
 using System.Text;
 using Confluent.Kafka;
 using Reference.Integration.Kafka;
 using Reference.Integration.Testing;
 using Reference.Testing;
+using Reference.Wire.Messages;
+using KafkaConnection = Reference.Clients.Kafka.KafkaConnection;
 
 namespace Reference.Integration.Transactions;
 
@@ -34,9 +37,50 @@ public sealed class InTestCluster
         Assert.Equal(["first", "last"], await ReadWithOwnConsumer(cluster, count: 2).WaitAsync(Users.Patience));
     }
 
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "TXN-OFFSETS-5")]
+    public async Task A_deposed_coordinator_does_not_return_an_old_offset_as_stable()
+    {
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings = { ["offsets.topic.num.partitions"] = "1" },
+        });
+        await cluster.CreateTopicAsync("orders");
+        using var consumer = cluster.Consumer().Build();
+        await CommitAsync(1, cluster.BootstrapServers);
+        var committed = await Users.OnOwnThread(() => consumer.Committed([new("orders", 0)], Users.Patience));
+        Assert.Equal(1, committed[0].Offset.Value);
+        var deposed = await cluster.LeaderAsync("__consumer_offsets");
+        using var connection = await KafkaConnection.ConnectAsync(
+            Reference.Hosting.TcpNetwork.Instance, "127.0.0.1", IPEndPoint.Parse(deposed.Address).Port, "t", default);
+        deposed.Pause();
+        await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(10));
+        await cluster.WaitUntilStableAsync();
+        await CommitAsync(2, (await cluster.LeaderAsync("__consumer_offsets")).Address);
+
+        var fetching = connection.Send(Apis.OffsetFetch, new OffsetFetchRequest
+        {
+            GroupId = "readers",
+            Topics = [new() { Name = "orders", Partitions = [0] }],
+            RequireStable = true,
+        }, 7);
+        deposed.Resume();
+
+        Assert.NotEqual(1, (await fetching).Topics[0].Partitions[0].Offset);
+
+        Task CommitAsync(long offset, string bootstrap) => Run(() =>
+        {
+            using var producer = cluster.Producer(new() { TransactionalId = "shop" }, bootstrap);
+            producer.InitTransactions(Users.Patience);
+            producer.BeginTransaction();
+            producer.SendOffsetsToTransaction(
+                [new("orders", 0, offset)], consumer.ConsumerGroupMetadata, Users.Patience);
+            producer.CommitTransaction(Users.Patience);
+        });
+    }
+
     private static async Task<List<string>> ReadWithOwnConsumer(TestCluster cluster, int count)
     {
-        using var client = TestBroker.Client(System.Net.IPEndPoint.Parse(cluster.Brokers[0].Address).Port);
+        using var client = TestBroker.Client(IPEndPoint.Parse(cluster.Brokers[0].Address).Port);
         var consumer = new Reference.Clients.Kafka.Consumer(client, new() { ReadsCommitted = true });
         consumer.Assign("orders", 0, 0);
         List<string> values = [];

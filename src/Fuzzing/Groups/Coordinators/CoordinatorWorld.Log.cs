@@ -49,8 +49,10 @@ internal sealed partial class CoordinatorWorld
         var wanted = DropDeletedTopics(step.Input).ToHashSet<GroupRecord>();
         if (_phase == CoordinatorPhase.Active && step.Error == GroupError.None)
             wanted.UnionWith(WantedOffsets(step.Input));
+        var written = writes.SelectMany(write => write.Records).ToLookup(IsConfirmation);
         Require("GROUP-COMMIT-2", "the log gets the offsets that are committed, and loses those that must go",
-            wanted.SetEquals(writes.SelectMany(write => write.Records).Where(r => r is not GenerationRecord)));
+            wanted.SetEquals(written[false].Where(r => r is not GenerationRecord)));
+        foreach (var record in written[true]) CheckConfirmation(step, record);
         Reach(Expired, step.Input is ExpiryDue && wanted.Count > 0);
 
         if (_appends.IsEmpty && !writes.IsEmpty && Dice.OneIn(4)) _stalledEvents = Dice.Below(MaxStallEvents);

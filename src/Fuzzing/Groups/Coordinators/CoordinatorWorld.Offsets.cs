@@ -96,6 +96,18 @@ internal sealed partial class CoordinatorWorld
         Give(new ExpiryDue(_nowMs));
     }
 
+    /// <summary>Whether one of a group's present offsets was committed by a transaction.</summary>
+    private bool HasTransactionalOffset(string group) => _history.OfType<PendingOffsetRecord>()
+        .Any(offset => offset.Group == group && _offsets.Contains(AsOffset(offset)!));
+
+    private static bool IsConfirmation(GroupRecord record) =>
+        record is OffsetRecord { Partition.Topic: "", Value: null };
+
+    private void CheckConfirmation(Step step, GroupRecord record) =>
+        Require("TXN-OFFSETS-5", "only a fetch of stable offsets in a group with transactions waits for a write",
+            step.Input is OffsetsRequested { RequiresStable: true } fetch && fetch.Group == record.Group
+            && _history.Any(offset => offset is PendingOffsetRecord && offset.Group == record.Group));
+
     private bool AreOffsets(OffsetsAnswer answer, OffsetsRequested fetch)
     {
         var own = _offsets.RemoveAll(offset => offset.Group != fetch.Group);

@@ -117,6 +117,9 @@ internal sealed partial class CoordinatorWorld
             ? IsTrue(step, request, body)
             : HasForm(request, body) && (request == step.Input || IsTrueLateError(step, request, body.Error)),
             () => $"{Print.Of(request)} gets {Print.Of(body)}");
+        if (request is OffsetsRequested { RequiresStable: true } fetch && body.Error == GroupError.None)
+            Require("TXN-OFFSETS-5", "a transaction's offset is stable only after a new write has been committed",
+                !HasTransactionalOffset(fetch.Group) || (step.Input is Appended && step.Token == fetch.Token));
         Reach(Deleted, request is DeleteRequested && body.Error == GroupError.None);
     }
 
@@ -125,6 +128,7 @@ internal sealed partial class CoordinatorWorld
         JoinRequested join => error is JoinAnswer { Generation: -1 } answer
             && answer.Member == (error.Error == GroupError.MemberIdRequired ? join.NewMember : answer.Member),
         SyncRequested => error is SyncAnswer,
+        OffsetsRequested => error is OffsetsAnswer,
         LeaveRequested leave => (error as LeaveAnswer)?.Members.Length == leave.Members.Length,
         _ => true,
     };

@@ -35,11 +35,10 @@ public partial class Coordinator
 
         var started = ConsumerGroups.Take(upgraded, new LogRead(s.Epoch, i.NowMs), s.Facts);
         var joined = started.Then(after => ConsumerGroups.Take(after, i, s.Facts));
-        var next = Group.New(i.Group, i.NowMs) with
+        var next = group.WithOnlyOffsets(i.NowMs) with
         {
             ProtocolType = ConsumerGroups.ProtocolType,
             Generation = group.Generation,
-            Offsets = group.Offsets,
         };
         var waiting = group.Members.Values.SelectMany(m => RefuseWaiting(m, GroupError.RebalanceInProgress));
         return Save(s.With(next), joined.State, i.NowMs).Then([.. waiting, .. joined.Effects]);
@@ -159,11 +158,7 @@ public partial class Coordinator
     /// <summary>Only a damaged log has a classic group's record beside those of a consumer group.</summary>
     private Step StartConsumers(CoordinatorState s, ConsumerGroup g, LogRead i)
     {
-        var group = Group.New(g.Name, 0) with
-        {
-            ProtocolType = ConsumerGroups.ProtocolType,
-            Offsets = s.Groups[g.Name].Offsets,
-        };
+        var group = s.Groups[g.Name].WithOnlyOffsets(0) with { ProtocolType = ConsumerGroups.ProtocolType };
         return Pass(s.With(group), g, i, i.NowMs);
     }
 

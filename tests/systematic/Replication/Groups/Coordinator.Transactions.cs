@@ -6,6 +6,7 @@ namespace Reference.Systematic.Replication.Groups;
 public sealed class OffsetsInTransactions
 {
     private static readonly TopicPartition P = new("t", 0);
+    private static readonly OffsetsRequested StableFetch = new(0, "g", [P], 0) { RequiresStable = true };
 
     private readonly Coordinator _core = new(new(OffsetsRetentionMs: 1));
     private CoordinatorState _state = CoordinatorState.Start;
@@ -67,6 +68,22 @@ public sealed class OffsetsInTransactions
         Assert.Equal(refused, Assert.Single(Take(Marker(7, true))));
     }
 
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "TXN-OFFSETS-5")]
+    public void A_deposed_coordinator_returns_no_stable_offset_of_a_group_with_transactions(bool hearsOfIt)
+    {
+        Store(Plain(1));
+        Assert.IsType<Answer>(Assert.Single(Take(StableFetch)));
+        Store(InTransaction(producer: 7, 5), Marker(producer: 7, commit: true));
+        Assert.IsType<Answer>(Assert.Single(Take(StableFetch with { RequiresStable = false })));
+
+        var write = Assert.IsType<Append>(Assert.Single(Take(StableFetch)));
+        var effects = Take(hearsOfIt ? new Resigned(1) : new AppendFailed(write.Number, GroupError.NotAvailable, 0));
+
+        var answer = Assert.IsType<OffsetsAnswer>(Assert.IsType<Answer>(Assert.Single(effects)).Body);
+        Assert.Equal(hearsOfIt ? GroupError.NotCoordinator : GroupError.NotAvailable, answer.Error);
+        Assert.Empty(answer.Offsets);
+    }
+
     private static ImmutableSortedDictionary<TopicPartition, CommittedOffset> At(long offset) =>
         ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty.Add(P, new(offset, -1, "", 0));
 
@@ -79,8 +96,9 @@ public sealed class OffsetsInTransactions
 
     private (long? Offset, bool IsUnstable) Fetch()
     {
-        var answer =
-            (OffsetsAnswer)((Answer)Take(new OffsetsRequested(0, "g", [P], 0) { RequiresStable = true })[0]).Body;
+        var effects = Take(StableFetch);
+        if (effects is [Append write]) effects = Take(new Appended(write.Number, 0));
+        var answer = (OffsetsAnswer)((Answer)effects[0]).Body;
         return (answer.Offsets[0].Offset?.Offset, answer.Unstable.Contains(P));
     }
 
