@@ -132,11 +132,18 @@ public sealed partial record EnsembleHistory : IFingerprinted
     {
         Deliver e => AfterDelivery(node, new(e.Zxid, e.Txn)),
         Restore e => AfterRestore(node, e.Zxid),
-        Send { Message: AckEpoch { Promised: true } } e when Promises.ContainsKey((after.Epoch, e.To)) =>
-            AfterPromise(after.Epoch, e.To, node),
+        Send { Message: AckEpoch { Promised: true } } e when Promises.ContainsKey((after.Epoch, e.To))
+            && !KnowsLaterMembers(Disks[node], Disks[e.To]) => AfterPromise(after.Epoch, e.To, node),
         Send { Message: NewEpoch m } => AfterPromise(m.Epoch, node, node),
         _ => this,
     };
+
+    /// <summary>A leader that has missed a reconfig can get promises from a majority of the old voters, and another
+    /// leader from the new ones. But one of the old voters has the reconfig, and its promise doesn't count
+    /// (ZAB-DISC-7).</summary>
+    private static bool KnowsLaterMembers(Durable follower, Durable leader) =>
+        !Equals(follower.History.Members, leader.History.Members)
+        && RecencyOf(follower).CompareTo(RecencyOf(leader)) > 0;
 
     private EnsembleHistory AfterPromise(int epoch, NodeId leader, NodeId who)
     {
