@@ -15,14 +15,10 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>A snapshot is synced in steps of this size, because a sync of the log has to wait for it.</summary>
     private const int SnapshotStepBytes = 4 << 20;
 
-    /// <summary>What a controller's snapshot leaves free for the logs and small files: a quarter of a node's reserve.
-    /// </summary>
-    private const int HeadroomBytes = 4 << 20, SmallDiskHeadroomDivisor = 32;
-
     private readonly IDisk _disk;
     private readonly IClock _clock;
     private readonly ILogger _logger;
-    private readonly int _retain;
+    private readonly SnapshotRetention _retention;
     private readonly Action<int> _persisted;
     private readonly MessageQueue<object?> _inbox = new(int.MaxValue);
     private LogFile _log;
@@ -41,7 +37,8 @@ public sealed class EnsembleStorage : IDisposable
         ILogger logger)
     {
         _clock = clock;
-        (_disk, _log, _retain, _persisted, _logger) = (disk, recovered.Log, retain, persisted, logger);
+        (_disk, _log, _persisted, _logger) = (disk, recovered.Log, persisted, logger);
+        _retention = new(disk, retain, logger);
         (_last, _acceptedEpoch, _hasVote) =
             (recovered.Durable.History.Last, recovered.Durable.AcceptedEpoch, recovered.Durable.HasVote);
         _hasFounders = recovered.Durable.Founders is not null;
@@ -69,8 +66,8 @@ public sealed class EnsembleStorage : IDisposable
 
     internal Action<EnsembleId> IdStored { get; init; } = _ => { };
 
-    /// <summary>Whether snapshots respect the free space. A controller must keep running on a full disk, because it is
-    /// needed to delete a topic.</summary>
+    /// <summary>Whether to skip or delete snapshots when the disk is nearly full. A controller must keep running then,
+    /// because it is needed to delete a topic.</summary>
     internal bool KeepsHeadroom { get; init; }
 
     /// <summary>Starts the queued writes. If earlier writes are still in progress, the queued writes begin after
@@ -108,6 +105,11 @@ public sealed class EnsembleStorage : IDisposable
                 else if (batch[i] is Action<IDisk> hint) hint(_disk);
                 else if (batch[i] is Write write)
                 {
+                    if (LacksRoomFor(write is InstallSnapshot copy ? SplitSnapshot.LengthOf(copy.Content.Bytes) : 0))
+                    {
+                        if (LoopScope.IsInsideAny) await Task.Yield();
+                        _retention.KeepOnlyNewest();
+                    }
                     if (write is AdoptFounders adopted) SaveFounders(adopted.Founders);
                     else await PersistAsync(write).ConfigureAwait(false);
                     PublishSize();
@@ -145,7 +147,7 @@ public sealed class EnsembleStorage : IDisposable
         {
             foreach (var part in parts)
             {
-                if (!HasRoomFor(part.Length))
+                if (LacksRoomFor(part.Length))
                 {
                     file.Discard();
                     return null;
@@ -163,7 +165,7 @@ public sealed class EnsembleStorage : IDisposable
             await Task.Yield();     // off the thread that syncs the log: deleting a large file takes long
             file.Publish();
         }
-        Purge();
+        _retention.Purge();
         _inbox.Post(null);
         return bytes;
     }
@@ -174,6 +176,8 @@ public sealed class EnsembleStorage : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _log.Dispose();
+
+    private bool LacksRoomFor(long bytes) => KeepsHeadroom && _retention.LacksRoomFor(bytes);
 
     private void PublishSize() => Volatile.Write(ref _logSize, _log.Size);
 
@@ -230,7 +234,6 @@ public sealed class EnsembleStorage : IDisposable
         if (LoopScope.IsInsideAny) await Task.Yield();      // Only a FileDisk has a thread of its own.
         LoopBudget.AssertOutside("write", SnapshotFile.NameOf(write.Zxid));
         if (write.Content.Members is { } members) SaveFounders(members.Founders);
-        if (!HasRoomFor(SplitSnapshot.LengthOf(write.Content.Bytes))) DeleteSpareSnapshots();
         using var file = SnapshotFile.BeginInstall(_disk, write.Zxid, write.Content.Members);
         foreach (var part in SplitSnapshot.PartsOf(write.Content.Bytes)) file.Write(part.Span);
         await file.CompleteAsync().ConfigureAwait(false);
@@ -253,41 +256,5 @@ public sealed class EnsembleStorage : IDisposable
         var old = _log;
         _log = LogFile.Create(_disk, old.Sequence + 1, next);
         old.Dispose();
-    }
-
-    private bool HasRoomFor(long bytes) => !KeepsHeadroom || WatchedDisk.Beneath(_disk).Space is not var (total, usable)
-        || usable - bytes >= Math.Min(HeadroomBytes, total / SmallDiskHeadroomDivisor);
-
-    /// <summary>Deletes all snapshots except the newest, which is the only one that recovery reads.</summary>
-    [Rule("LIMIT-DISK-13")]
-    private void DeleteSpareSnapshots()
-    {
-        var spares = Snapshots().SkipLast(1);
-        _disk.FlushFolder(StorageNames.Folder);     // The newest may have been renamed just now.
-        foreach (var zxid in spares)
-        {
-            _disk.Delete(SnapshotFile.NameOf(zxid));
-            _logger.LogWarning("deleted the old snapshot of {Zxid}, because the disk is nearly full", zxid);
-        }
-    }
-
-    private List<Zxid> Snapshots() => Recovery.Zxids(_disk, "snapshot.").FindAll(zxid =>
-        ForeignFiles.StartOf(_disk, SnapshotFile.NameOf(zxid)).AsSpan().StartsWith(FormatMark.OfSnapshot));
-
-    private void Purge()
-    {
-        LoopBudget.AssertOutside("purge", StorageNames.Folder);
-        var snapshots = Snapshots();
-        if (snapshots.Count <= _retain) return;
-        var kept = snapshots[^_retain];
-        foreach (var zxid in snapshots.SkipLast(_retain)) _disk.Delete(SnapshotFile.NameOf(zxid));
-        var files = Recovery.LogFiles(_disk);
-        foreach (var (name, _, _) in files.Take(Recovery.CountObsolete(files, kept)))
-        {
-            _disk.Delete(name);
-            _disk.FlushFolder(StorageNames.Folder);     // Coming back without the next would look like a loss.
-        }
-        _disk.FlushFolder(StorageNames.Folder);
-        _logger.LogInformation("deleted snapshots before {Kept}, and the log files that only they need", kept);
     }
 }

@@ -36,17 +36,19 @@ public sealed class SnapshotsOnFullDisk : IDisposable
         Assert.Equal(files, _disk.Files);
     }
 
-    [Fact]
-    public async Task The_snapshot_of_the_leader_replaces_older_ones_if_it_has_no_room()
+    [Theory, InlineData(3.5, new uint[] { 3, 7 }), InlineData(2.0, new uint[] { 7 })]
+    public async Task The_snapshot_of_the_leader_replaces_older_ones_if_it_has_no_room(double room, uint[] kept)
     {
         await TakeThreeSnapshots();
+        _disk.Total = (long)(SnapshotBytes * room);
 
         foreach (var write in FirstEpoch) _storage.Add(write);
         _storage.Add(new InstallSnapshot(Zxid.Of(1, 7), new(new byte[SnapshotBytes])));
+        _storage.Add(new AcceptEpoch(2));
         _storage.Close();
         await _storage.RunAsync();
 
-        Assert.Equal([Zxid.Of(1, 3), Zxid.Of(1, 7)], Recovery.Zxids(_disk, "snapshot."));
+        Assert.Equal(kept.Select(counter => Zxid.Of(1, counter)), Recovery.Zxids(_disk, "snapshot."));
         var recovered = Recovery.Run(_disk, NullLogger.Instance);
         recovered.Log.Dispose();
         Assert.Equal((Zxid.Of(1, 7), true), (recovered.Durable.History.Last, recovered.Durable.HasVote));
@@ -62,7 +64,7 @@ public sealed class SnapshotsOnFullDisk : IDisposable
 
     private sealed class SmallMemoryDisk() : MemoryDisk(SystemClock.Instance)
     {
-        private const long Total = SnapshotBytes * 7 / 2;
+        public long Total { get; set; } = SnapshotBytes * 7 / 2;
 
         public override (long Total, long Usable)? SpaceAt(string path) =>
             (Total, Total - (SnapshotBytes * Recovery.Zxids(this, "snapshot.").Count));
