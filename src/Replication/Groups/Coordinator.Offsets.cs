@@ -53,18 +53,18 @@ public partial class Coordinator
         return MustConfirmLeadership(s, i)
             ? Append(s, new ConfirmLeadership(i.Group, i.Token, i.Partitions),
                 [new OffsetRecord(i.Group, ConfirmLeadership.NoPartition, null)])
-            : AnswerOffsets(s, i.Token, i.Group, i.Partitions, i.RequiresStable);
+            : AnswerOffsets(s, i.Token, i.Group, i.Partitions, i.RequiresStable ? Unstable(s, i.Group) : []);
     }
 
-    private Step AnswerOffsets(
-        CoordinatorState s, long token, string group, ImmutableArray<TopicPartition>? partitions, bool requiresStable)
+    private static Step AnswerOffsets(CoordinatorState s, long token, string group,
+        ImmutableArray<TopicPartition>? partitions, IEnumerable<TopicPartition> unstable)
     {
         var offsets = s.Groups.GetValueOrDefault(group)?.Offsets
             ?? ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty;
         ImmutableArray<TopicPartition> asked = partitions ?? [.. offsets.Keys];
         var answer = new OffsetsAnswer(GroupError.None, [.. asked.Select(p => (p, offsets.GetValueOrDefault(p)))])
         {
-            Unstable = requiresStable ? [.. asked.Intersect(Unstable(s, group))] : [],
+            Unstable = [.. asked.Intersect(unstable)],
         };
         return new(s, [new Answer(token, answer)]);
     }

@@ -121,11 +121,17 @@ public partial class Coordinator
 
     /// <summary>Returns whether an OffsetFetch must wait until a new write is committed. A deposed coordinator can't
     /// commit one, so it can't return an offset that its successor has advanced.</summary>
-    /// <remarks>Groups without transactions don't wait, so that they can still start while the log is unwritable.
-    /// </remarks>
+    /// <remarks>Groups without transactions don't wait, so their consumers can still fetch offsets while the log is
+    /// unwritable.</remarks>
     [Rule("TXN-OFFSETS-5")]
     protected virtual bool MustConfirmLeadership(CoordinatorState s, OffsetsRequested i) =>
         i.RequiresStable && s.Groups.GetValueOrDefault(i.Group) is { UsesTransactions: true };
+
+    /// <summary>Reports every offset as unstable. All clients then ask again, while COORDINATOR_NOT_AVAILABLE would
+    /// stall a consumer of librdkafka.</summary>
+    [Rule("TXN-OFFSETS-5")]
+    private static Step OnLeadershipUnconfirmed(CoordinatorState s, ConfirmLeadership p) => AnswerOffsets(
+        s, p.Token, p.Group, p.Partitions, p.Partitions ?? s.Groups.GetValueOrDefault(p.Group)?.Offsets.Keys ?? []);
 
     private static IEnumerable<TopicPartition> PartitionsChangedBy(PendingAppend pending) => pending switch
     {

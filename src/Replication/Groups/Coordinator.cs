@@ -96,7 +96,7 @@ public partial class Coordinator(GroupSettings settings)
         {
             StorePendingOffsets p => OnPendingOffsetsStored(next, p),
             StoreMarker p => OnMarkerStored(next, p, i.NowMs),
-            ConfirmLeadership p => AnswerOffsets(next, p.Token, p.Group, p.Partitions, requiresStable: true),
+            ConfirmLeadership p => AnswerOffsets(next, p.Token, p.Group, p.Partitions, Unstable(next, p.Group)),
             StoreOffsets p => OnOffsetsStored(next, group ?? Group.New(p.Group, i.NowMs), p),
             StoreOffsetDeletion p => OnOffsetDeletionStored(next, group, p),
             StoreReplacement p => OnReplacementStored(next, group, p, i.NowMs),
@@ -125,7 +125,7 @@ public partial class Coordinator(GroupSettings settings)
             StoreOffsets p => new(next, [new Answer(p.Token, new(i.Error))]),
             StorePendingOffsets p => new(next, [new Answer(p.Token, new(i.Error))]),
             StoreMarker p => new(next, [new Answer(p.Token, new(i.Error))]),
-            ConfirmLeadership p => new(next, [new Answer(p.Token, new OffsetsAnswer(i.Error, []))]),
+            ConfirmLeadership p => OnLeadershipUnconfirmed(next, p),
             StoreOffsetDeletion p => new(next, [new Answer(p.Token, new(i.Error))]),
             StoreReplacement p => Refuse(next, p.Join, i.Error),
             StoreDeletion p => new(

@@ -59,7 +59,8 @@ public sealed partial record Group(
     /// <summary>A <see cref="ConsumerGroup"/> has members of its own, and looks empty to the classic rules.</summary>
     internal GroupKind Kind { get; init; } = ClassicGroup.Plain;
 
-    /// <summary>Whether a transaction has committed offsets of this group, as far as the log still shows.</summary>
+    /// <summary>Whether a transaction has committed offsets of this group. A reload forgets this if compaction has
+    /// removed those offsets.</summary>
     internal bool UsesTransactions { get; init; }
 
     internal (string Type, string State) Status => Kind.Status(this);

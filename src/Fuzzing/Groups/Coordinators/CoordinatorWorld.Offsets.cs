@@ -108,7 +108,7 @@ internal sealed partial class CoordinatorWorld
             step.Input is OffsetsRequested { RequiresStable: true } fetch && fetch.Group == record.Group
             && _history.Any(offset => offset is PendingOffsetRecord && offset.Group == record.Group));
 
-    private bool AreOffsets(OffsetsAnswer answer, OffsetsRequested fetch)
+    private bool AreOffsets(OffsetsAnswer answer, OffsetsRequested fetch, bool isUnconfirmed)
     {
         var own = _offsets.RemoveAll(offset => offset.Group != fetch.Group);
         var asked = fetch.Partitions ?? [.. own.Select(offset => offset.Partition)];
@@ -116,6 +116,6 @@ internal sealed partial class CoordinatorWorld
             .Where(offset => fetch.RequiresStable && offset.Group == fetch.Group).Select(offset => offset.Partition);
         Reach(Unstable, !answer.Unstable.IsEmpty);
         return answer.Offsets.SequenceEqual(asked.Select(p => (p, own.FirstOrDefault(o => o.Partition == p)?.Value)))
-            && answer.Unstable.SequenceEqual(asked.Intersect(unstable));
+            && answer.Unstable.SequenceEqual(asked.Intersect(isUnconfirmed ? asked : unstable));
     }
 }

@@ -119,7 +119,7 @@ internal sealed partial class CoordinatorWorld
             () => $"{Print.Of(request)} gets {Print.Of(body)}");
         if (request is OffsetsRequested { RequiresStable: true } fetch && body.Error == GroupError.None)
             Require("TXN-OFFSETS-5", "a transaction's offset is stable only after a new write has been committed",
-                !HasTransactionalOffset(fetch.Group) || (step.Input is Appended && step.Token == fetch.Token));
+                !HasTransactionalOffset(fetch.Group) || step.Stored?.Token == fetch.Token);
         Reach(Deleted, request is DeleteRequested && body.Error == GroupError.None);
     }
 
@@ -142,7 +142,7 @@ internal sealed partial class CoordinatorWorld
             (JoinRequested, JoinAnswer a) => a.Member == MemberOf(request)
                 && (step.Input is LeaveRequested { Members.Length: > 1 } || Describes(a, group)),
             (SyncRequested sync, SyncAnswer a) => IsStoredAssignment(a.Assignment, sync, group),
-            (OffsetsRequested fetch, OffsetsAnswer a) => AreOffsets(a, fetch),
+            (OffsetsRequested fetch, OffsetsAnswer a) => AreOffsets(a, fetch, step.Input is AppendFailed),
             (DescribeRequested, DescribeAnswer a) => a.Group == (Exists(group.Name) ? group : null),
             (ListRequested, ListAnswer a) => a.Groups.Zip(a.Phases).SequenceEqual(
                 Names.Where(Exists).Select(Shown).Select(g => ((g.Name, g.ProtocolType ?? ""), g.Phase))),
@@ -159,7 +159,7 @@ internal sealed partial class CoordinatorWorld
     private bool IsTrueLateError(Step step, GroupInput request, GroupError error)
     {
         var (group, member) = (GroupOf(request), MemberOf(request));
-        if (step.Token == TokenOf(request) && request is not SyncRequested)
+        if (step.Token == TokenOf(request) && request is not (SyncRequested or OffsetsRequested))
             return step.Input is AppendFailed f ? error == f.Error
                 : step.Before.FaultsOf(request).Contains((error, true));
         return error switch

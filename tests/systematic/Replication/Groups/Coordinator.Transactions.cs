@@ -80,8 +80,8 @@ public sealed class OffsetsInTransactions
         var effects = Take(hearsOfIt ? new Resigned(1) : new AppendFailed(write.Number, GroupError.NotAvailable, 0));
 
         var answer = Assert.IsType<OffsetsAnswer>(Assert.IsType<Answer>(Assert.Single(effects)).Body);
-        Assert.Equal(hearsOfIt ? GroupError.NotCoordinator : GroupError.NotAvailable, answer.Error);
-        Assert.Empty(answer.Offsets);
+        Assert.Equal(hearsOfIt ? GroupError.NotCoordinator : GroupError.None, answer.Error);
+        Assert.Equal(hearsOfIt ? [] : [P], answer.Unstable.ToList());
     }
 
     private static ImmutableSortedDictionary<TopicPartition, CommittedOffset> At(long offset) =>
