@@ -37,6 +37,10 @@ def failed_commit():
     send(**undisturbed, acks="all", retries=100)
     consumer = KafkaConsumer(topic, **disturbed, group_id="billing", enable_auto_commit=False,
                              auto_offset_reset="earliest", fetch_max_wait_ms=50)
+    # If the topic's metadata arrives after the assignment, the consumer joins again. kafka-python 2.0.2 then
+    # hangs if that SyncGroup is lost, so get the metadata first.
+    while not consumer.partitions_for_topic(topic):
+        pass
     for record in consumer:
         try:
             consumer.commit()
