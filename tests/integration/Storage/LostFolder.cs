@@ -48,10 +48,11 @@ public sealed class LostFolder
             s => s with { MinInsyncReplicas = 2, OtherLogDirs = [.. names.Split(',').Skip(1).Select(root.At)] },
             root.At(names.Split(',')[0]));
 
+        // A broker that is copying a log may delete a segment after it has been listed.
         (string Name, long Bytes)[] LogsIn(string names) =>
         [
             .. names.Split(',').SelectMany(name => new DirectoryInfo(root.At(name)).GetDirectories("t-*"))
-                .Select(log => (log.Name, log.GetFiles("*.log").Sum(file => file.Length))).Order(),
+                .Select(log => (log.Name, log.GetFiles("*.log").Sum(file => file.Exists ? file.Length : 0))).Order(),
         ];
     }
 }
