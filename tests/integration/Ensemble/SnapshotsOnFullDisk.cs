@@ -26,7 +26,7 @@ public sealed class SnapshotsOnFullDisk : IDisposable
     public void Dispose() => _storage.Dispose();
 
     [Fact]
-    public async Task A_snapshot_without_room_is_skipped_and_leaves_no_file()
+    public async Task A_snapshot_that_does_not_fit_on_the_disk_is_skipped_and_leaves_no_file()
     {
         await TakeThreeSnapshots();
         var files = _disk.Files.ToList();
@@ -37,7 +37,7 @@ public sealed class SnapshotsOnFullDisk : IDisposable
     }
 
     [Theory, InlineData(3.5, new uint[] { 3, 7 }), InlineData(2.0, new uint[] { 7 })]
-    public async Task The_snapshot_of_the_leader_replaces_older_ones_if_it_has_no_room(double room, uint[] kept)
+    public async Task A_follower_on_a_full_disk_deletes_old_snapshots_to_install_its_leaders(double room, uint[] kept)
     {
         await TakeThreeSnapshots();
         _disk.Total = (long)(SnapshotBytes * room);
