@@ -16,8 +16,12 @@ public sealed class LeaderRebalanceTests
         await cluster.CreateTopicAsync("t", replicationFactor: 3);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
 
-        var preferred = await cluster.KillLeaderAsync("t");
+        // Without ZooKeeper, no successor is elected, so the followers must try to fetch from the dead leader.
+        var preferred = await cluster.LeaderAsync("t");
+        cluster.EnsembleServer(1).Pause();
+        preferred.Kill();
         await reported.Task.WaitAsync(deadline.Token);
+        cluster.EnsembleServer(1).Resume();
         while (await cluster.LeaderAsync("t") == preferred) await Task.Delay(100, deadline.Token);
         await preferred.RestartAsync();
 
