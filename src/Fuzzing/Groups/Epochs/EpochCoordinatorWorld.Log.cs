@@ -46,6 +46,7 @@ internal sealed partial class EpochCoordinatorWorld
             Require("GROUP-CONSUMER-11", "a consumer group has one write at a time",
                 !isOfConsumers || _writes.All(write => write.Group is null));
             CheckOrder(records);
+            if (step.Before.IsSaved && step.Input is ConsumerHeartbeatReceived { Epoch: > 0 }) CheckNews(records);
             _mustRetry &= !isOfConsumers;
             _writes = _writes.Add(new(number, records, step.Request, isOfConsumers ? Copy() : null));
         }
@@ -63,6 +64,18 @@ internal sealed partial class EpochCoordinatorWorld
         var kinds = records.OfType<ConsumerRecord>().Where(IsTombstone).Select(record => record.Key.Kind).ToList();
         Require("GROUP-INV-20", "a batch deletes before it stores, and deletes a group's parts before the group",
             !records.SkipWhile(IsTombstone).Any(IsTombstone) && kinds.SequenceEqual(kinds.OrderDescending()));
+    }
+
+    /// <summary>Otherwise, each heartbeat of a large group could make the log grow.</summary>
+    private void CheckNews(ImmutableArray<GroupRecord> records)
+    {
+        Require("GROUP-CONSUMER-11", "a heartbeat writes no member and no target that the log already has",
+            !Contents(records).Intersect(Contents(LiveRecords)).Any());
+
+        static IEnumerable<(ConsumerKey, ulong)> Contents(IEnumerable<GroupRecord> records) =>
+            from record in records.OfType<ConsumerRecord>()
+            where record.Value is ConsumerMember or TargetAssignment
+            select (record.Key, Kernel.Fingerprint.Of(record.Value!));
     }
 
     /// <summary>Lets another coordinator read the log, which ends with the given write.</summary>

@@ -51,6 +51,20 @@ internal sealed partial class EpochCoordinatorWorld
         var epoch = (int)Dice.Near(_heldSince[partition]);
         var commit = new CommitRequested(0, Name, epoch, seat.Id, null, offsets, _nowMs);
         RequireReason("GROUP-CONSUMER-10", ErrorOf(commit), FaultsOf(commit));
+        CheckInTransaction(commit);
+    }
+
+    /// <summary>A producer that commits for a member is fenced as the member is, but with the classic protocol's
+    /// errors. One that names no member isn't fenced.</summary>
+    private void CheckInTransaction(CommitRequested commit)
+    {
+        var request = new TransactionalCommitRequested(
+            0, Name, commit.Generation, commit.Member, commit.Instance, "t", new(1, 0), commit.Offsets, _nowMs);
+        if (Dice.OneIn(4)) request = request with { Generation = Dice.AnyOf(-1, 0), Member = "", Instance = null };
+        Note(() => $"a producer tries this commit as '{request.Member}' in epoch {request.Generation}");
+        RequireReason("TXN-OFFSETS-1", ErrorOf(request), request is { Generation: < 0, Member: "", Instance: null } ? []
+            : [.. FaultsOf(commit with { Generation = request.Generation, Member = request.Member }).Select(fault =>
+                fault.Error == GroupError.StaleMemberEpoch ? (GroupError.IllegalGeneration, fault.Applies) : fault)]);
     }
 
     private static (GroupError, bool) Stale(Seat seat, bool applies) =>
@@ -68,6 +82,7 @@ internal sealed partial class EpochCoordinatorWorld
             Require("GROUP-INV-21", "a group that turns classic keeps its offsets at least as long",
                 deleted.All(partition => ExpiryOf(_offsets[partition]) <= _nowMs));
         if (step.Before.Consumers is null || Consumers is null || step.Accepted is DeleteRequested) return;
+        if (step.Input is CommitRequested commit && !IsBeingDeleted) CheckInTransaction(commit);
 
         var isUnused = _seats.IsEmpty && IsSaved && _writes.IsEmpty;
         var unwanted = step.Accepted is OffsetDeletionRequested deletion
