@@ -21,9 +21,9 @@ public partial class Controller
     internal static BrokerSet Disabled(ControllerState s, PartitionView view)
     {
         if (view.Full.IsEmpty || view.State is not { } state) return view.Offline;
-        var usable = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted).Except(view.Offline);
-        if (state.Isr.Except(view.Full).Except(view.Suspects).Any(usable.Contains))
-            return view.Offline.Union(view.Full);
+        var usable = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted).Except(view.Offline)
+            .Except(view.Suspects);
+        if (state.Isr.Except(view.Full).Any(usable.Contains)) return view.Offline.Union(view.Full);
         return usable.Contains(state.Leader) ? view.Offline.Union(view.Full.Remove(state.Leader)) : view.Offline;
     }
 

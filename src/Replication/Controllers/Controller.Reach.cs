@@ -280,11 +280,12 @@ public partial class Controller
 
     /// <summary>
     /// Returns whether the given replicas could run the partition alone: at least <c>min.insync.replicas</c> of them
-    /// are live, and one of those has all committed records.
+    /// are live and can write, and one of those has all committed records.
     /// </summary>
     private bool CanCommit(ControllerState s, PartitionId id, PartitionView view, BrokerSet replicas)
     {
-        var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown);
+        var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown)
+            .Except(view.Offline).Except(view.Full);
         var complete = view.State?.Isr.Union(Vouching(s, view.State.Elr)).Except(view.Suspects) ?? staying;
         return staying.Count >= MinInsyncReplicas(s, id.Topic) && staying.Any(complete.Contains);
     }

@@ -24,7 +24,7 @@ internal sealed partial record LogExtent(
     /// metadata has given out that epoch twice.</remarks>
     [Rule("CTRL-DISK-2")]
     public bool Contains(LogExtent other) =>
-        other.Start >= LostBelow && other.End <= End
+        (other.Start >= LostBelow || other.Start == other.End) && other.End <= End
         && (other.End <= Math.Max(Start, other.Start) || Epochs.TruncateTo(other.End).Last == other.LastEpoch);
 
     /// <inheritdoc/>

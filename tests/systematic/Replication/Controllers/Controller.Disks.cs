@@ -82,6 +82,18 @@ public partial class ControllerTests
         Assert.Equal(Two, cluster.StateOf("t")!.Leader);
     }
 
+    [Fact, Trait("Rule", "CTRL-DISK-2")]
+    public void A_log_that_has_lost_its_oldest_segments_leads_beside_a_replica_that_never_had_a_record()
+    {
+        var cluster = WithoutIntactReplica("4 9 4 1@4", "0 0 0");
+        cluster.Nodes[Three].Log = cluster.Nodes[Three].Log! with { IsIncomplete = false };
+
+        Restart(cluster, Two, lost: Lost);
+        Restart(cluster, Three, lost: Lost);
+
+        Assert.Equal(Two, cluster.StateOf("t")!.Leader);
+    }
+
     [Theory, InlineData(false), InlineData(true), Trait("Rule", "CTRL-DISK-4")]
     public void A_replica_on_a_full_disk_leads_only_if_no_other_in_the_ISR_has_room(bool areBothFull)
     {
@@ -96,6 +108,27 @@ public partial class ControllerTests
         Assert.Equal(state.Leader, state.Isr.Single());
         Assert.Single(state.Elr);
         Assert.True(areBothFull || state.Leader == Three);
+    }
+
+    [Fact, Trait("Rule", "CTRL-DISK-4")]
+    public void A_full_replica_takes_over_at_once_from_a_leader_that_has_lost_its_log()
+    {
+        var cluster = Started();
+        cluster.Nodes[Three].Folder = FolderState.Full;
+        cluster.Create(SmallCluster.Topic("t", MinIsrTwo, 2, 3));
+        cluster.Run();
+        var epoch = cluster.StateOf("t")!.LeaderEpoch;
+        var controller = cluster.Active;
+
+        // The controller sees only the new registration, and never that the broker was gone.
+        controller.IsPaused = true;
+        cluster.Kill(Two);
+        cluster.Start(Two, lost: Lost);
+        cluster.Run(retry: false);
+        controller.IsPaused = false;
+        cluster.Run();
+
+        Assert.Equal((Three, epoch.Next), (cluster.StateOf("t")!.Leader, cluster.StateOf("t")!.LeaderEpoch));
     }
 
     private static SmallCluster WithoutIntactReplica(string second, string? third)

@@ -101,6 +101,16 @@ public class ControllerReachTests
         Assert.Equal(Two, State.Leader);
     }
 
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "CTRL-REACH-4")]
+    public void A_silent_leader_stays_if_the_others_could_commit_only_with_a_full_or_offline_replica(bool isFull)
+    {
+        _cluster = WithTopic(minInSync: 2, secondDisk: isFull ? FolderState.Full : FolderState.Offline);
+
+        Rounds(4, One, Two);
+
+        Assert.Equal((Three, 2), (State.Leader, State.Isr.Count));
+    }
+
     [Fact, Trait("Rule", "CTRL-REACH-5")]
     public void A_leader_that_its_followers_do_not_reach_is_replaced_from_the_ELR()
     {
@@ -403,10 +413,12 @@ public class ControllerReachTests
         _cluster.Run();
     }
 
-    private static SmallCluster WithTopic(int minInSync, int[]? replicas = null, int brokers = 3)
+    private static SmallCluster WithTopic(int minInSync, int[]? replicas = null, int brokers = 3,
+        FolderState secondDisk = FolderState.Working)
     {
         var cluster = new SmallCluster(brokers, settings: settings => settings with { MinInsyncReplicas = minInSync });
         cluster.StartAll();
+        cluster.Nodes[Two].Folder = secondDisk;
         cluster.Create(SmallCluster.Topic("t", [], replicas ?? [3, 2, 1]));
         return cluster;
     }
