@@ -23,5 +23,14 @@ public static class ClusterChecks
         WorldEntry.Of("spec-mixed", Areas.Controllers,
             () => "one controller among brokers of Kafka, which ask it for new ISRs and producer ids",
             nodes: 1, variant => new MixedWorld(variant.Rules), typeof(Controller)),
+        WorldEntry.Of("spec-probes", Areas.Controllers,
+            () => "one controller probes up to four other brokers, while any of them and their links fail",
+            nodes: 1, variant => new ProbeWorld(variant.Rules), typeof(Controller)),
+        WorldEntry.Of("spec-disks", Areas.Controllers,
+            () => "one controller chooses leaders while disks lose records or fill up, and ZooKeeper is restored",
+            nodes: 1, variant => new DiskWorld(variant.Rules), typeof(Controller)),
+        WorldEntry.Of("spec-roster", Areas.Controllers,
+            () => "brokers are upgraded and downgraded, and list each other in /brokers/known",
+            nodes: 1, _ => new RosterWorld()),
     ];
 }

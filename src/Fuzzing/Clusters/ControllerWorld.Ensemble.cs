@@ -86,6 +86,14 @@ public sealed partial class ControllerWorld
             foreach (var note in write.Operations.OfType<RemoveEntry>()) Remove(note.Key);
     }
 
+    /// <summary>An ACL forbids a write that serves an operator's request, but none of the earlier ones.</summary>
+    private void DenyOperator()
+    {
+        OperatorActs();
+        while (!_ensemble.Requests.IsEmpty && !(_ensemble.Requests.Peek() is Write w && IsDispensable(w))) Serve(1);
+        if (!_ensemble.Requests.IsEmpty) Deny();
+    }
+
     /// <summary>Whether a write serves one topic or removes notes, so that the cluster works without it.</summary>
     private static bool IsDispensable(Write write) => write.Operations.Any(o => ValueIn(o) is TopicAssignment)
         || write.Operations.Any(o => o.Key.Kind == MetadataKind.MissedDeletion)
@@ -166,7 +174,8 @@ public sealed partial class ControllerWorld
             else if (operation is RemoveEntry { Key: { Kind: MetadataKind.Topic } topic }
                 && input is not Wrote { FailedIndex: >= 0 }) CheckRemoval(topic.Name, write);
             else if (operation is RemoveEntry { Key.Kind: MetadataKind.Controller } && input is not Denied)
-                Require("CTRL-SEAT-5", "a broker removes no controller that seems alive",
-                    HolderOf(Heard(operation.Key)) is { } holder && (holder == Me || _suspected.Contains(holder)));
+                Require("CTRL-SEAT-5", "a broker removes no controller that seems alive, and resumes its own term",
+                    HolderOf(Heard(operation.Key)) is { } holder && (holder == Me || _suspected.Contains(holder))
+                    && Heard(operation.Key)!.Owner != _ensemble.Session);
     }
 }

@@ -44,6 +44,7 @@ public sealed partial class ControllerWorld(Rules rules)
         new("!the ensemble denies a request", w => w.Deny(), w => !w._ensemble.Requests.IsEmpty),
         new("an operator acts", w => w.OperatorActs(), w => w._isActive),
         new("the roster is read", w => w.ReadRoster(), w => w._roster is null || !w._doomed.IsEmpty),
+        new("!the ensemble denies a move", w => w.DenyOperator(), w => w._isActive && w._movesPartitions),
     ];
 
     private static readonly ImmutableArray<Reachable<Effect>> RareEffects =

@@ -18,7 +18,7 @@ internal sealed partial class MixedWorld
 
     private long _lastCall;
 
-    private ReservedIds Reserved => (ReservedIds)_ensemble[MetadataKey.ProducerIds]!.Value;
+    private ReservedIds Reserved => (ReservedIds)Ensemble[MetadataKey.ProducerIds]!.Value;
 
     private int Mostly(long right) => (int)(Dice.OneIn(OddValueRarity) ? Dice.Near(right) : right);
 
@@ -42,6 +42,17 @@ internal sealed partial class MixedWorld
             Ask(call => new AlterIsrs(call, sender, new(Mostly(EpochOf(sender).Value)), [asked]));
     }
 
+    private void AskForValidIsr()
+    {
+        Settle();
+        if (Stored is not { Leader: { Value: > 0 } leader } known || !_withoutDisk.IsEmpty) return;
+        BrokerSet isr = [leader, .. Dice.SomeOf(Replicas.Where(id => EpochOf(id).Value >= 0))];
+        Ask(call => new AlterIsrs(call, leader, EpochOf(leader),
+            [new(Partition, known.LeaderEpoch, known.Version, [.. isr.Select(id => new IsrMember(id, EpochOf(id)))])]));
+        Settle();
+        Require("CTRL-MIX-2", "a leader gets the ISR of live replicas that it asks for", Stored.Isr.Equals(isr));
+    }
+
     /// <summary>
     /// Reserves producer ids through the controller, as Kafka does, or directly in ZooKeeper, as our brokers do. The
     /// two ways race with each other.
@@ -52,7 +63,7 @@ internal sealed partial class MixedWorld
         if (Dice.OneIn(2)) Ask(call => new AllocateProducerIds(call, id, new(Mostly(EpochOf(id).Value))));
         else
         {
-            _ensemble = _ensemble.Put(MetadataKey.ProducerIds,
+            Ensemble = Ensemble.Put(MetadataKey.ProducerIds,
                 new ReservedIds(id, Reserved.Last + 1, Reserved.Last + ReservedIds.BlockSize));
             Use(Reserved.First, ReservedIds.BlockSize);
         }
@@ -65,7 +76,7 @@ internal sealed partial class MixedWorld
         _blocks = _blocks.Add(first);
     }
 
-    private void NoteStored(PartitionState? before, PartitionState after)
+    protected override void CheckStored(PartitionState? before, PartitionState after)
     {
         _history = _history.Add(after);
         Require("CTRL-MIX-2", "within a leader epoch, only the leader's wish for that very state replaces it",

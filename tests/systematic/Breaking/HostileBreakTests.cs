@@ -24,11 +24,9 @@ public class HostileBreakTests
 
         Assert.Equal("", string.Join(' ', unnoticed));
 
-        // Hostile inputs keep no time, so they can't show that a rule about rounds of probes is missing.
         Stage StageOf(string rule, Rules rules) => rule[..rule.LastIndexOf('-')] switch
         {
-            _ when rule == "CTRL-REACH-6" => TimedClusterWorlds.Rebalancing.Make(rules, [], null),
-            "CTRL-REACH" => HalfDeadWorlds.Reach.Make(rules, [], null),
+            "CTRL-REACH" => SpecifiedWorlds.All.Single(w => w.Name == "spec-probes").Unguarded(new(rules, [])),
             _ when rule == "CTRL-LEAD-10" => TimedClusterWorlds.Busy.Make(rules, [], null),
             "CTRL-MIX" => SpecifiedWorlds.All.Single(w => w.Name == "spec-mixed").Unguarded(new(rules, [])),
             _ => world.Unguarded(new(rules, [])),
