@@ -1,7 +1,10 @@
 using Reference.Checking;
 using Reference.Replication;
+using Reference.Replication.Admission;
+using Reference.Replication.Controllers;
 using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
+using Reference.Replication.Stalls;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Partitions;
@@ -28,6 +31,15 @@ public static class PartitionChecks
             variant => new FetchWorld(variant.Rules.New<FetchRules>()), typeof(FetchRules)),
         WorldEntry.Of("spec-isr-writes", Areas.Replicas, () => "ISR changes that share a transaction, which fails", 1,
             variant => new IsrWriteWorld(variant.Rules.New<IsrWriteRules>()), typeof(IsrWriteRules)),
+        WorldEntry.Of("spec-loss-report", Areas.Replicas, () => "records that are lost under Kafka's controller", 1,
+            variant => new LossReportWorld(variant.Rules, NewReplica(variant.Rules)), typeof(KafkaOrderRules)),
+        WorldEntry.Of("spec-handover", Areas.Replicas, () => "one broker under our controllers and Kafka's in turn", 1,
+            variant => new HandoverWorld(variant.Rules.New<OrderGate>(new ControllerFence())), typeof(OrderGate)),
+        WorldEntry.Of("spec-upgrade", Areas.Replicas, () => "feature levels, other releases and old log folders", 1,
+            variant => new UpgradeWorld(variant.Rules.New<EnsembleCheck>()), typeof(EnsembleCheck)),
+        WorldEntry.Of("spec-slow-disk", Areas.Replicas, () => "a broker with a disk that is slow, or hangs", 1,
+            variant => new SlowDiskWorld(variant.Rules.New<Parking>(), variant.Rules.New<Withdrawal>()),
+            typeof(Parking), typeof(Withdrawal)),
     ];
 
     // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.
