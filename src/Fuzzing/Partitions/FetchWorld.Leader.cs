@@ -18,7 +18,7 @@ internal sealed partial class FetchWorld
     private Request? _waiting, _earlier;
     private int _sessionId;
     private long _nowMs, _fetchedMs;
-    private bool _hasSlot, _wasEvicted;
+    private bool _hasSlot, _wasEvicted, _wasOverloaded;
 
     private Led NewLeader()
     {
@@ -60,6 +60,25 @@ internal sealed partial class FetchWorld
         }
     }
 
+    /// <summary>Producers keep a follower of another partition several responses behind, by a constant delay.</summary>
+    private void Overload()
+    {
+        const int MaxLagMs = 12;
+        _wasOverloaded = true;
+        var (leader, delayMs) = (new Replica(Leader.Me, MaxLagMs), 1 + Dice.Below(MaxLagMs + 4));
+        var (state, ends) = (NewLeader().State, new List<long> { 0 });
+        for (var now = 1; now <= 2 * MaxLagMs; now++)
+        {
+            state = leader.Take(state, new ProduceReceived(0, 1 + Dice.Below(3), Acks.None)).State;
+            ends.Add(state.Log.End);
+            var fetch = new FetchReceived(_client, new(1), LeaderEpoch.First, ends[Math.Max(0, now - delayMs)], now);
+            state = leader.Take(leader.Take(state, fetch).State, new AlarmFired(ReplicaAlarm.LagCheck, now)).State;
+        }
+        Note(() => $"with a lag time of {MaxLagMs} ms, a follower gets each record after {delayMs} ms");
+        Require("REPL-ISR-4", "a follower stays in sync if it is late by under half the lag time, and not if by more "
+            + "than all of it", state.Lead!.Change is null ? delayMs <= MaxLagMs : 2 * delayMs >= MaxLagMs);
+    }
+
     private bool IsChanging(int p) => _led[p].State.Lead!.Change is not null;
 
     private bool IsInSync(int p) => (_led[p].State.Lead!.Change?.Isr ?? _led[p].State.Partition!.Isr).Contains(_client);
@@ -96,8 +115,12 @@ internal sealed partial class FetchWorld
     {
         var isFollower = Dice.OneIn(2);
         Note(() => $"another {(isFollower ? "follower" : "consumer")} wants the slot");
-        _wasEvicted = rules.MayEvict(_session!.Value, isFollower, _nowMs);
-        Require("FETCH-SESSION-3", "a follower keeps its session", !(_wasEvicted && IsFollower));
+        var (session, staleMs) = (_session!.Value, _session.Value.LastUsedMs + 120_000);
+        _wasEvicted = rules.MayEvict(session, isFollower, _nowMs);
+        Require("FETCH-SESSION-3", "a session in use gives way exactly if it is a consumer's, and a follower asks",
+            _wasEvicted == (isFollower && !IsFollower));
+        Require("FETCH-SESSION-3", "a client that has vanished holds its slot for two minutes at most",
+            rules.MayEvict(session, isFollower, staleMs) && (!IsFollower || rules.IsAbandoned(session, staleMs)));
         if (_wasEvicted) EndSession();
     }
 
@@ -137,6 +160,8 @@ internal sealed partial class FetchWorld
             (_ticket, _wasEvicted) = (rules.AfterFailure(_ticket), false);
             return;
         }
+        Require("FETCH-SESSION-1", "a client that wants partitions gets a session if there is room",
+            _session is not null || !_hasSlot || request.Changes.IsEmpty);
         (_waiting, _fetchedMs, _wasEvicted) = (request, _nowMs, false);
         if (request.Ticket.Epoch > 0 && Dice.OneIn(2)) _earlier = request;
         foreach (var p in IsFollower ? _order : [])

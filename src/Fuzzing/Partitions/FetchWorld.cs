@@ -25,6 +25,7 @@ internal sealed partial class FetchWorld(FetchRules rules) : RandomWorld<FetchWo
         new("!the connection breaks", w => w.Break()),
         new("!a request comes again", w => w.Admit(w._earlier!), w => w._earlier is not null),
         new("!another client wants the slot", w => w.Compete(), w => w._session is not null && w._waiting is null),
+        new("!a partition is overloaded", w => w.Overload(), w => w.IsFollower && !w._wasOverloaded),
     ];
 
     private ImmutableArray<Copy> _copies = [.. All.Select(_ => new Copy())];

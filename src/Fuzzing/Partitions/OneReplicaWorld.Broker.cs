@@ -94,6 +94,7 @@ internal sealed partial class OneReplicaWorld
         RequireAll(ReplicaInvariants.OfState, _host.State);
         Require("REPL-INV-18", "a replica's offsets and leader epochs are those of its files",
             (log.Start, log.End, log.Flushed) == (Disk.Start, Disk.End, Disk.Flushed)
+            && Math.Max(log.Start, log.CheckpointedHighWatermark) == Math.Max(Disk.Start, Disk.Checkpoint)
             && log.Epochs.TruncateTo(log.End).Entries.SequenceEqual(Disk.EpochsBelow(Disk.End)),
             () => $"the replica has {log}, and its files have {Disk}");
         Require("REPL-LEAD-1", "a leader's epoch is on disk", !Leads || Disk.LastEpoch == _epoch);

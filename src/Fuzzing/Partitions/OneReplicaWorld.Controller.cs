@@ -73,6 +73,9 @@ internal sealed partial class OneReplicaWorld
             && _host.Take(replica, command).Node.State.Lead is null;
         Require("REPL-ROLE-5", "a leader that has lost its followers stops if it is replaced, and only then",
             Latest.Leader == Me ? !stops : stops || _host.State.Partition!.Isr.Count == 1);
+        Require("REPL-ROLE-5", "a leader whose in-sync followers all fetch doesn't poll ZooKeeper",
+            _storeRequest is not null || !_known!.Elr.IsEmpty
+            || !Replica.MayBeDeposed(_host.State, fetching: _known.Isr.Remove(Me)));
     }
 
     private void ServeStoreRequest()

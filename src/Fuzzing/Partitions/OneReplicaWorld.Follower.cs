@@ -1,4 +1,5 @@
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
@@ -78,6 +79,7 @@ internal sealed partial class OneReplicaWorld
                 && batches.All(b => b.LastOffset < Disk.Start || Disk.EpochAt(b.LastOffset) == b.Epoch))));
         Require("REPL-TRUNC-4", "a fetch costs a follower no record that the leader still has",
             isBehind || (Disk.End >= old.End && Disk.Start <= Math.Max(old.Start, fetched.LogStart)));
+        if (fits && batches.IsEmpty) CheckSkipping(fetched, before);
         if (!fits)
             Require("REPL-TRUNC-4",
                 "a follower whose log doesn't fit compares it again, or starts at the leader's start",
@@ -87,6 +89,17 @@ internal sealed partial class OneReplicaWorld
                 "a follower adopts the leader's high watermark and log start, as far as its log allows",
                 Committed == Math.Min(Disk.End, Math.Max(fetched.HighWatermark, startsInBatch ? 0 : before.Committed))
                 && (fetched.LogStart > Committed || Disk.Start >= fetched.LogStart));
+    }
+
+    /// <summary>The broker may keep a response without records from the replica, so that idle partitions cost nothing.
+    /// </summary>
+    private void CheckSkipping(FetchAnswered fetched, OneReplicaWorld before)
+    {
+        var own = new Marks(before.Committed, before.Disk.Start, -1);
+        var leaders = new Marks(fetched.HighWatermark, fetched.LogStart, -1);
+        Require("FETCH-SESSION-5", "a follower skips each response without news, and none that changes something",
+            FetchRules.Standard.Concerns(leaders, own, before.Disk.End) ? leaders != own
+                : (Committed, Disk.Start) == (own.HighWatermark, own.LogStart));
     }
 
     private void CheckRequests(ImmutableArray<ReplicaEffect> effects)

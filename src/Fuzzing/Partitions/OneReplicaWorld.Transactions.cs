@@ -33,7 +33,7 @@ internal sealed partial class OneReplicaWorld
         read = read with { UpTo = read.UpTo - Dice.Below(3) };
         var aborted = replica.AbortedIn(index, read);
         Require("REPL-TXN-7", "a consumer drops exactly the records of aborted transactions",
-            aborted.All(a => a.FirstOffset < read.UpTo && from <= a.LastOffset)
+            aborted.All(a => Math.Max(from, a.FirstOffset) < read.UpTo && from <= a.LastOffset)
                 && log.Where(b => from <= b.BaseOffset && b.BaseOffset < read.UpTo && !b.IsMarker).All(b =>
                 index.IsAborted(b) == (MarkerOf(b)?.Kind == BatchKind.Abort)
                     && (b.Kind == BatchKind.Idempotent || index.IsAborted(b)
