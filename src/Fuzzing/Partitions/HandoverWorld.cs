@@ -103,6 +103,7 @@ internal sealed class HandoverWorld(OrderGate gate) : RandomWorld<HandoverWorld>
         for (GateInput? input = new OrderArrived(order); input is not null;)
         {
             (_state, var effects, _) = gate.Take(_state, input, _known);
+            Pin(input, effects);
             all.AddRange(effects);
             input = effects switch
             {

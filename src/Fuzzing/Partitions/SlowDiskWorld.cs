@@ -10,7 +10,7 @@ internal sealed class SlowDiskWorld(Parking parking, Withdrawal withdrawal)
     : RandomWorld<SlowDiskWorld>, IWorld<SlowDiskWorld>
 {
     private const string Leaves = "the broker leaves", Forgets = "a raised timeout is forgotten";
-    private const int Slow = 0, Healthy = 1, ShortestMs = 250, MinuteMs = 60_000;
+    private const int Slow = 0, Healthy = 1, ShortestMs = 250, MinuteMs = 60_000, MaxWaiting = 4;
 
     private static readonly BrokerEpoch None = BrokerEpoch.Unknown;
 
@@ -57,26 +57,37 @@ internal sealed class SlowDiskWorld(Parking parking, Withdrawal withdrawal)
 
     private void Stall(int callMs)
     {
-        List<(Owner Owner, long Ticket)> waiting = [], ran = [];
+        List<(Owner Owner, long Ticket)> waiting = [];
         Give(new CallStalled(Slow, _nowMs + TimeoutMs));
-        for (var left = Dice.Below(5); left > 0; left--)
+        for (var left = Dice.Below(MaxWaiting + 1); left > 0; left--)
         {
             waiting.Add((new(Dice.Below(3), Slow), _tickets++));
             Require("LIMIT-DISK-4", "a stall parks the partitions of its own disk, and no others",
                 parking.IsParked(_parked, waiting[^1].Owner) && !parking.IsParked(_parked, new(3, Healthy)));
             Give(new WorkQueued(waiting[^1].Owner, waiting[^1].Ticket));
         }
+        var lines = waiting.ToLookup(work => work.Owner.Id, work => work.Ticket);
+        var moved = Dice.Below(8);
+        if (lines.Contains(moved))
+            Require("LIMIT-DISK-8", "work no longer waits for a disk that its partition has left",
+                Give(new FolderChanged(new(moved, Healthy))).SequenceEqual(lines[moved]));
         _stalledMs = _nowMs += callMs;
-        for (var next = Give(new CallReturned(Slow, _nowMs)); next is not null; next = Give(new WorkRan()))
-            ran.Add(waiting.Find(work => work.Ticket == next.Ticket));
         Require("LIMIT-DISK-7", "all work resumes in order, and the partition that has waited longest goes first",
-            ran.SequenceEqual(waiting.GroupBy(work => work.Owner).SelectMany(line => line)));
+            Give(new CallReturned(Slow, _nowMs)).SequenceEqual(lines.Where(l => l.Key != moved).SelectMany(l => l)));
     }
 
-    private Resume? Give(ParkingInput input)
+    /// <summary>Returns the tickets of the work that resumes.</summary>
+    private List<long> Give(ParkingInput input)
     {
-        (_parked, var effects, _) = parking.Take(_parked, input);
-        return effects.FirstOrDefault();
+        List<long> ran = [];
+        for (; ran.Count <= MaxWaiting; input = new WorkRan())
+        {
+            (_parked, var effects, _) = parking.Take(_parked, input);
+            Pin(input, effects);
+            if (effects is not [var resume]) break;
+            ran.Add(resume.Ticket);
+        }
+        return ran;
     }
 
     private void Rest()
@@ -117,6 +128,7 @@ internal sealed class SlowDiskWorld(Parking parking, Withdrawal withdrawal)
     private void Give(WithdrawalInput input)
     {
         (_presence, var effects, _) = withdrawal.Take(_presence, input);
+        Pin(input, effects);
         Note(() => $"{input} leads to [{string.Join(", ", effects)}]");
         foreach (var effect in effects)
         {

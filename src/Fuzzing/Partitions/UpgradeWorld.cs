@@ -18,7 +18,7 @@ internal sealed class UpgradeWorld(EnsembleCheck check) : RandomWorld<UpgradeWor
         new("an operator asks for a level", w => w.Update()),
         new("a broker of another release starts", w => w.StartRelease()),
         new("a broker starts with an old folder", w => w.StartWithFolder()),
-        new("a broker starts without partitions", w => w.StartEmpty()),
+        new("a broker without partitions connects", w => w.Connect()),
     ];
 
     private FinalizedFeatures _stored = null!;
@@ -72,12 +72,17 @@ internal sealed class UpgradeWorld(EnsembleCheck check) : RandomWorld<UpgradeWor
         Reach(TooOld, beyond is not null);
     }
 
-    private void StartEmpty()
+    private void Connect()
     {
         var (mine, served) = (Dice.AnyOf(null, "a"), Dice.AnyOf(null, "a", "b"));
         Note(() => $"an empty broker of the cluster '{mine}' reaches the ensemble of '{served}'");
         RequireReason("CTRL-REG-6", check.BeforeStart(mine, stored: 0, served, known: 0),
             (EnsembleVerdict.OtherCluster, (mine, served) is ("a", "b")));
+        var isRecreated = served != "a" || Dice.OneIn(2);
+        Note(() => $"so does a running broker of 'a', whose znode is {(isRecreated ? "gone" : "still there")}");
+        RequireReason("CTRL-REG-6", check.BeforeSession("a", served, isRecreated),
+            (EnsembleVerdict.Empty, served is null), (EnsembleVerdict.OtherCluster, served == "b"),
+            (EnsembleVerdict.FoundedAgain, served == "a" && isRecreated));
     }
 
     /// <summary>The folder is of this cluster, whose znodes may have been copied to a new ensemble, or of an earlier
