@@ -62,7 +62,10 @@ internal sealed class HandoverWorld(OrderGate gate) : RandomWorld<HandoverWorld>
 
     private PartitionOrder OrderFor(PartitionId id) => new(id,
         new(_topics.ContainsKey(id) ? PartitionChecks.Me : PartitionOrder.DeletedLeader, new(0), [], [], _epoch, 0),
-        [], IsNew: false) { TopicId = _sendsIds ? _topics.GetValueOrDefault(id) : TopicUuid.None };
+        [], IsNew: false)
+    {
+        TopicId = _sendsIds ? _topics.GetValueOrDefault(id) : TopicUuid.None,
+    };
 
     private void Send()
     {
