@@ -71,7 +71,7 @@ public partial class Server
     /// leader has confirmed these clients' sessions, and their watches would miss the snapshot's changes.</summary>
     [Rule("COORD-RO-4")]
     protected virtual Step EndReadOnly(ServerState s) => new(
-        new() { Role = Roles.After(s.Role, RoleTrigger.CaughtUp), Committed = s.Committed },
+        new() { Role = Roles.After(s.Role, RoleTrigger.CaughtUp), Committed = s.Committed, RestoreGap = s.RestoreGap },
         [.. s.Connections.Keys.Select(c => new Close(c, "this server is no longer read-only"))]);
 
     /// <summary>Returns whether a read-only server created the session. The id of such a local session is derived from

@@ -101,6 +101,24 @@ public class ServerReadOnlyTests
         Assert.Equal(invariant, Explorer.Run(model, new(Workers: 1)).Violation?.Broken.Invariant);
     }
 
+    [Fact, Trait("Rule", "COORD-MOVE-4")]
+    public void A_server_that_was_read_only_still_refuses_a_client_that_has_seen_what_a_restore_has_lost()
+    {
+        const int RestoredEpoch = 1002;
+        var (core, lost) = (new Server(new(new(2)) { ReadOnlyAfterMs = 2000 }), _service[2].Committed.LastZxid + 1);
+        Input[] inputs =
+        [
+            new Delivered((long)RestoredEpoch << 32 | 1, new(default, new Reference.Coordination.Barrier())),
+            new AlarmFired(Alarm.ReadOnly, default),
+            new Activated(RestoredEpoch, new(1), default),
+        ];
+        var state = inputs.Aggregate(core.InitialState(_service[2].Committed), (s, i) => core.Take(s, i).State);
+
+        var step = core.Take(state, new ConnectRequested(new(1), "::1", lost, 4000, new(7), Blob.None, 0, 0, default));
+
+        Assert.True(step.Effects is [AnswerConnect { TimeoutMs: 0 }, Close]);
+    }
+
     private void CutOff(int server)
     {
         _service.Take(server, new Deposed());
