@@ -19,7 +19,10 @@ internal sealed record Client(ConnectRequested Hello, int Node, int Since, Known
     /// <summary>The index in the log of the last write that the session has sent on an earlier connection.</summary>
     public int MustSee { get; init; }
 
-    /// <summary>Whether the present step has confirmed a session that the client had before.</summary>
+    /// <summary>Whether the client has seen a transaction that a restore from a backup has lost.</summary>
+    public bool HasSeenLostData { get; init; }
+
+    /// <summary>Whether the present step has confirmed a session whose earlier writes are uncommitted.</summary>
     public bool HasJustReturned { get; init; }
 
     /// <summary>Whether the connection can't go on, so that the server must close it.</summary>

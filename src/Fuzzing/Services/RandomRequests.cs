@@ -26,6 +26,7 @@ internal sealed class RandomRequests(Dice dice, Specification data, Client clien
         3 => new GetEphemeralsRequest(dice.OneIn(3) ? null : Prefix()),
         4 => new MultiReadRequest(dice.UpTo(3, () => dice.OneIn(8) ? new GetAclRequest(Path()) : DataOrChildren())),
         5 => new WhoAmIRequest(),
+        6 when dice.OneIn(3) => new ReconfigRequest("", "1", "", -1),
         6 => dice.OneIn(2) ? new PingRequest() : new RefusedRequest(CreateWithTtlOpcode, ErrorCode.Unimplemented),
         7 when dice.OneIn(2) => new AuthRequest("checked", Blob.None)
         {

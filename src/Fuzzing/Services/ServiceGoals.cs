@@ -7,7 +7,9 @@ namespace Reference.Specifications.Services;
 /// happen in at least one run, such as the expiry of a session.</summary>
 internal static class ServiceGoals
 {
-    public const string LastMoment = "a client renews its session in the last millisecond";
+    public const string LastMoment = "a client renews its session in the last millisecond",
+        LostData = "a client has seen data that a restore has lost",
+        Extended = "a slow link extends a session";
 
     private const string
         Expired = "a session expires",
@@ -24,13 +26,13 @@ internal static class ServiceGoals
     private static readonly ErrorCode[] Errors =
     [
         MarshallingError, Unimplemented, BadArguments, NoNode, NoAuth, BadVersion, NoChildrenForEphemerals, NodeExists,
-        NotEmpty, SessionExpired, InvalidAcl, AuthFailed, NoWatcher, NotReadOnly,
+        NotEmpty, SessionExpired, InvalidAcl, AuthFailed, NoWatcher, NotReadOnly, ReconfigDisabled,
     ];
 
     public static IReadOnlyList<string> All { get; } =
     [
         Expired, Moves, Refused, MovedWrite, Container, LongMulti, FailedMulti, Missed, Waited, Hidden, LastMoment,
-        .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
+        LostData, Extended, .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
     ];
 
     /// <summary>The random tests must cover certain situations, such as a session that expires. Given a server's input

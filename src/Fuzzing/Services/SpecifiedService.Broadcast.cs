@@ -12,6 +12,9 @@ internal sealed partial class SpecifiedService
         Snapshots = new("COORD-INV-10", "a snapshot has the hash of the data that it holds"),
         Stops = new("COORD-INV-21", "a serving server stops at a snapshot, a new epoch or an impossible transaction");
 
+    /// <summary>A restore from a backup skips more epochs than this (ZAB-DISK-13).</summary>
+    private const int SkippedEpochs = 1000;
+
     private ImmutableArray<LogEntry> _log = [];
 
     /// <summary>The index of the last committed entry of the log.</summary>
@@ -41,9 +44,10 @@ internal sealed partial class SpecifiedService
     /// <summary>Commits a random prefix of the previous leader's proposals, and drops the rest.</summary>
     private void BeginEpoch()
     {
-        _epoch += 1 + Dice.Below(2);
+        _epoch += Dice.OneIn(3) ? (int)Dice.Near(SkippedEpochs) : 1 + Dice.Below(2);
         _committed += Dice.Below(_log.Length - _committed);
         (_log, _sessionEpochs, _grants) = (_log[..(_committed + 1)], SeenEpochs.None, []);
+        (_writesSeenMs, _activeAtLeader) = ([], []);
         Hear(_log[^1].Sessions.Keys);
     }
 

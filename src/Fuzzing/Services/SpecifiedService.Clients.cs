@@ -52,6 +52,8 @@ internal sealed partial class SpecifiedService
         var (old, named) = (Dice.AnyIn(_recentSessions), Dice.AnyIn(_recentSessions).Session);
         var password = isWrong ? Dice.WrongPassword(old.Password) : old.Password;
         if (Dice.OneIn(2)) request = request with { LastZxidSeen = _readers[old.Session].Zxid };
+        if (_servers[node].Restore is (var before, > 0 and var after) && Dice.OneIn(2))
+            request = request with { LastZxidSeen = Dice.Near(Dice.AnyOf(before, after)) };
         Give(node, request with { Session = old.Session, Password = password });
         var sender = Dice.AnyIn(_servers).Id;
         var isCredible = sender == _servers[node].Leader && named == old.Session;

@@ -68,13 +68,19 @@ internal sealed partial class SpecifiedService
         Give(node, new Received(Dice.AnyIn(_servers.RemoveAt(node)).Id, message, Now));
     }
 
-    /// <summary>Tells a server that a link moves and perhaps ends, while a ping may wait for a write.</summary>
+    /// <summary>Tells a server a few times that a link moves, while a ping may wait for a write. In between, the link
+    /// may end or bring a report.</summary>
     private void MoveSlowly(int node)
     {
         if (!ClientsOf(node).IsEmpty) Give(node, new Requested(AnyClient(node).Id, PingXid, new PingRequest(), Now));
-        var (peer, bringsWrites) = (Dice.AnyIn(_servers).Id, !Dice.OneIn(4));
-        Give(node, new LinkMoved(peer, bringsWrites, Now));
-        if (!bringsWrites) Give(node, new LinkEnded(peer));
+        var peer = Dice.AnyIn(_servers).Id;
+        for (var left = 1 + Dice.Below(3); left > 0; left--)
+        {
+            _nowMs += Dice.Below(3);
+            Give(node, new LinkMoved(peer, BringsWrites: !Dice.OneIn(4), Now));
+            if (Dice.OneIn(3))
+                Give(node, Dice.AnyOf<Input>(new LinkEnded(peer), new Received(peer, new Touched([]), Now)));
+        }
     }
 
     private void LetPingsOvertake(int node)

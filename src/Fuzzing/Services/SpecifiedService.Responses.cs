@@ -13,7 +13,8 @@ internal sealed partial class SpecifiedService
         Reads = new("COORD-INV-19", "a read shows the map of znodes after the transaction that its response names"),
         Events = new("COORD-INV-20", "a client gets exactly the events of its watches, before any later response"),
         Ordered = new("COORD-INV-34", "a resumed session's responses wait for its earlier writes"),
-        Admitted = new("COORD-INV-24", "a client gets its session if and only if it is open and the password is right"),
+        Admitted = new("COORD-INV-24", "a client gets its session if and only if it is open, the password is right, "
+            + "and no restore has lost what the client has seen"),
         Closes = new("COORD-INV-25", "a server closes a connection if and only if it or its session can't go on"),
         Answered = new("COORD-LIVE-2", "a request waits only for a message or a transaction that is on its way");
 
@@ -51,8 +52,10 @@ internal sealed partial class SpecifiedService
         var open = new OpenSessionRequest(Math.Clamp(i.TimeoutMs, _settings.MinTimeoutMs, _settings.MaxTimeoutMs),
             Blob.Of(Convert.FromHexString($"{i.RandomA:x16}{i.RandomB:x16}")));
         var caller = new KnownCaller(i.Session, []).With(new(KnownCaller.Ip, i.Address), _settings.SkipsAcls);
+        var (before, after) = _servers[node].Restore;
         _clients = _clients.Add(new(i, node, _log.Length - 1, caller)
         {
+            HasSeenLostData = before < i.LastZxidSeen && i.LastZxidSeen < after,
             IsOver = (_servers[node].Leader is null && !MayReadAlone(node, i)) || i.LastZxidSeen > AppliedAt(node).Zxid,
             Waiting = i.Session == SessionId.None ? [new(0, open)] : [],
         });
@@ -65,9 +68,11 @@ internal sealed partial class SpecifiedService
             : (i.Request as AuthRequest)?.Outcome?.Proven ?? [];
         foreach (var user in proven)
             client = client with { Caller = client.Caller.With(user, user.Id == _settings.SuperDigest) };
-        if (client.IsConfirmed && _servers[client.Node].Leads) Hear([client.Session]);
+        if (client.IsConfirmed) NoteActivity(client);
+        // No server of this world has reconfigEnabled, so none may forward a reconfig.
+        var request = i.Request is ReconfigRequest ? new RefusedRequest(0, ErrorCode.ReconfigDisabled) : i.Request;
         // The response to auth overtakes all others.
-        var (place, asked) = (i.Request is AuthRequest ? 0 : client.Waiting.Length, new Pending(i.Xid, i.Request));
+        var (place, asked) = (i.Request is AuthRequest ? 0 : client.Waiting.Length, new Pending(i.Xid, request));
         var waiting = client.Waiting.Insert(place, asked);
         Store(client with { IsOver = !client.IsConfirmed, IsSilent = false, Waiting = waiting });
     }
@@ -76,6 +81,8 @@ internal sealed partial class SpecifiedService
     {
         var (before, entry) = (AppliedAt(node), _log[_servers[node].Position + 1]);
         Store(node, _servers[node] with { Position = _servers[node].Position + 1 });
+        if ((entry.Zxid >> LogEntry.CounterBits) - (before.Zxid >> LogEntry.CounterBits) > SkippedEpochs)
+            Store(node, _servers[node] with { Restore = (before.Zxid, entry.Zxid) });
         foreach (var client in ClientsOf(node).Where(client => client.IsConfirmed))
         {
             var isOver = entry.Sessions.Count < before.Sessions.Count && client.Session == entry.Header.Session
@@ -95,6 +102,7 @@ internal sealed partial class SpecifiedService
             DoneResult => [AppliedAt(client.Node).Sessions[client.Session]],
             _ => [null],
         }
+        : client.HasSeenLostData ? [null]
         : from entry in _log[client.Since..]
           let open = entry.Sessions.GetValueOrDefault(client.Session)
           select open is not null && open.Password.Span.SequenceEqual(client.Hello.Password.Span) ? open : null;
@@ -106,10 +114,12 @@ internal sealed partial class SpecifiedService
             : answer == _vouchedFor || TrueAnswersTo(client).Any(open =>
                 answer == (open is null ? refusal : new(client.Id, client.Session, open.TimeoutMs, open.Password)));
         Require(Admitted, isTrue && !client.IsConfirmed && !client.IsOver, answer);
-        client = client with { HasJustReturned = answer != refusal && client.Hello.Session != SessionId.None };
+        client = client with { HasJustReturned = answer != refusal && client.MustSee > 0 };
         Store(client with { IsConfirmed = answer != refusal, IsOver = answer == refusal, Waiting = [] });
+        Reach(ServiceGoals.LostData, answer == refusal && client.HasSeenLostData);
         if (answer == refusal) return;
 
+        NoteActivity(client);
         End(c => c.Node == client.Node && c.Session == client.Session && c.IsConfirmed && c.Id != client.Id);
         if (client.Hello.Session != SessionId.None && _servers[client.Node] is { Leads: true } leader)
             Grant(client.Session, leader.Id, client.Id);

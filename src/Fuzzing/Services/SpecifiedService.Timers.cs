@@ -8,10 +8,18 @@ internal sealed partial class SpecifiedService
 {
     private static readonly Requirement
         Expires = new("COORD-TIME-2", "a silent session ends within its timeout and three heartbeats"),
+        Overdue = new("COORD-TIME-2", "a leader's heartbeat ends each session whose time is up, and a slow link adds "
+            + "only the time in which it brought writes instead of reports"),
         Punctual = new("COORD-TIME-3", "timers run as the settings say, and each check deletes the emptied containers");
 
     /// <summary>For each session, the latest sign of life that the leader must honour.</summary>
     private ImmutableDictionary<SessionId, long> _heardMs = [];
+
+    /// <summary>For each link to the leader, when it last brought writes, unless a report has come since.</summary>
+    private ImmutableDictionary<ServerId, long> _writesSeenMs = [];
+
+    /// <summary>The sessions that have been active at the leader since its last heartbeat.</summary>
+    private ImmutableHashSet<SessionId> _activeAtLeader = [];
 
     /// <summary>A run lets all sessions expire at most once, because otherwise few would live long.</summary>
     private bool _hasBeenSilent;
@@ -19,10 +27,43 @@ internal sealed partial class SpecifiedService
     private void Hear(IEnumerable<SessionId> sessions) =>
         _heardMs = _heardMs.SetItems(sessions.Select(id => KeyValuePair.Create(id, _nowMs)));
 
+    private void NoteActivity(Client client)
+    {
+        if (!_servers[client.Node].Leads) return;
+        _activeAtLeader = _activeAtLeader.Add(client.Session);
+        Hear([client.Session]);
+    }
+
+    private void HearReport(ServerId from, IEnumerable<SessionId> sessions)
+    {
+        _writesSeenMs = _writesSeenMs.Remove(from);
+        Hear(sessions);
+    }
+
+    private void HearLeadersClients(ServerId leader)
+    {
+        HearReport(leader, _activeAtLeader);
+        _activeAtLeader = [];
+    }
+
+    /// <summary>While a server's reports wait behind its writes, time doesn't count against its sessions.</summary>
+    private void HearWrites(ServerId from)
+    {
+        var delayMs = _nowMs - _writesSeenMs.GetValueOrDefault(from, _nowMs);
+        _writesSeenMs = _writesSeenMs.SetItem(from, _nowMs);
+        foreach (var id in _log[^1].Sessions.Keys.Where(id => _grants.FindLast(g => g.Session == id).Server == from))
+        {
+            _heardMs = _heardMs.SetItem(id, Math.Min(_nowMs, _heardMs[id] + delayMs));
+            Reach(ServiceGoals.Extended, delayMs > 0);
+        }
+    }
+
     /// <summary>Returns the time until which an open session is safe.</summary>
     private long SafeUntil(SessionId session) => _heardMs[session] + _log[^1].Sessions[session].TimeoutMs;
 
-    private bool MayExpire(SessionId session) => _log[^1].Sessions.ContainsKey(session) && _nowMs >= SafeUntil(session);
+    /// <summary>The report of a request in the last safe millisecond may take one more heartbeat.</summary>
+    private bool MayExpire(SessionId session) =>
+        _log[^1].Sessions.ContainsKey(session) && _nowMs >= SafeUntil(session) + _settings.HeartbeatMs;
 
     private void OnTimerSet(int node, SetAlarm e)
     {
@@ -50,6 +91,8 @@ internal sealed partial class SpecifiedService
         Give(node, new AlarmFired(alarm, Now));
         if (alarm == Alarm.Containers && _servers[node].Leads)
             Require(Punctual, !emptied.Any(_log[^1].Data.Znodes.ContainsKey), _log[^1].Data);
+        if (alarm == Alarm.Heartbeat && _servers[node].Leads)
+            Require(Overdue, !_log[^1].Sessions.Keys.Any(MayExpire), $"at {_nowMs} ms");
 
         static IEnumerable<string> EmptiedIn(LogEntry entry) =>
             entry.Data.Znodes.Where(znode => IsEmptied(znode.Value)).Select(znode => znode.Key);

@@ -18,6 +18,10 @@ internal sealed record SimulatedServer(ServerId Id, ServerNode Node, int Positio
 
     public bool IsReadOnly { get; init; }
 
+    /// <summary>The transactions that this process has applied just before and after the last restore from a backup.
+    /// </summary>
+    public (long Before, long After) Restore { get; init; }
+
     public bool Leads => Leader == Id;
 }
 
@@ -167,12 +171,16 @@ internal sealed partial class SpecifiedService(Rules rules)
                 Store(node, server with { Leader = null });
                 End(client => client.Node == node);
                 break;
-            case Received { Message: Touched m } when server.Leads: Hear(m.Sessions); break;
+            case Received { Message: Touched m } i when server.Leads: HearReport(i.From, m.Sessions); break;
             case Received { Message: Revalidated m } i when i.From == server.Leader:
                 return Find(node, m.Connection) is { IsConfirmed: false } waiting && waiting.Session == m.Session;
             case Received { Message: Forward or Revalidate }: return server.Leads;
-            case LinkMoved i when server.Leads || i.Peer == server.Leader: LetPingsOvertake(node); break;
-            case LinkEnded: break;
+            case LinkMoved i when server.Leads || i.Peer == server.Leader:
+                if (server.Leads && i.BringsWrites) HearWrites(i.Peer);
+                LetPingsOvertake(node);
+                break;
+            case LinkEnded i when server.Leads: HearReport(i.Peer, []); break;
+            case AlarmFired { Alarm: Alarm.Heartbeat } when server.Leads: HearLeadersClients(server.Id); break;
             case AlarmFired i:
                 return i.Alarm == Alarm.Heartbeat ? server.Leader is not null
                     : i.Alarm == Alarm.Containers && server.Leads;

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Coordination;
 using Reference.Specifications.Services;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Zoo;
@@ -23,5 +24,21 @@ public class ServiceChecksTests
         var result = Service.Unguarded(new(rules, [])).Simulate(seed: 1, runs: 1000);
 
         Assert.NotNull(result.Found);
+    }
+
+    [Theory]
+    [InlineData(typeof(IgnoresSlowLinks), "COORD-INV-27"), InlineData(typeof(RenewsOnSlowLinks), "COORD-TIME-2")]
+    public void A_property_notices_a_wrong_session_timeout_on_a_slow_link(Type wrong, string rule) => Assert.Equal(rule,
+        Service.Unguarded(new(Rules.Correct.With(wrong), [])).Simulate(seed: 1, runs: 300).Found?.Broken.Invariant);
+
+    private sealed class IgnoresSlowLinks(Settings settings) : Server(settings)
+    {
+        protected override Leadership PauseTimeouts(Leadership l, ServerId server, Moment at) => l;
+    }
+
+    private sealed class RenewsOnSlowLinks(Settings settings) : Server(settings)
+    {
+        protected override Leadership PauseTimeouts(Leadership l, ServerId server, Moment at) =>
+            base.PauseTimeouts(base.PauseTimeouts(l, server, at with { NowMs = 0 }), server, at);
     }
 }
