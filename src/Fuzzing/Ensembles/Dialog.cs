@@ -12,9 +12,6 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
     /// <summary>How many of the seven messages by which a follower joins its leader have been exchanged.</summary>
     public int Turn { get; private init; }
 
-    /// <summary>Whether an earlier link to this peer has broken.</summary>
-    public bool IsReopened { get; init; }
-
     /// <summary>Whether the observed server is the follower on this link.</summary>
     public bool Follows { get; private init; }
 

@@ -7,7 +7,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Checks which peers a server connects to, and whose connections it accepts.</summary>
 internal sealed partial class MembershipWorld
 {
-    private const string LinkRule = "ZAB-RECONF-9", AdmissionRule = "ZAB-RECONF-12";
+    private const string LinkRule = "ZAB-RECONF-9", AdmissionRule = "ZAB-RECONF-12", FoundersRule = "ZAB-RECONF-8";
 
     /// <summary>
     /// Delivers an election notification whose member list names servers that this server doesn't know. The list may be
@@ -27,6 +27,32 @@ internal sealed partial class MembershipWorld
         var isNews = ballot.HasAcceptedEpoch && (!IsLogged || at >= LoggedAt);
         CheckLinks(Give(new ZabChanged(_zab, IsServing: false, HasStoredFounders: true)).Effects,
             named: [.. _file, .. isNews ? lines : []]);
+    }
+
+    /// <summary>Delivers the vote of a server whose ensemble began with other voters.</summary>
+    private void HearOtherFounders()
+    {
+        var (isNew, theirs, peer) = (Dice.OneIn(2), ConfigOf(Dice.Lines()), PeerAt(_self));
+        if (_zab.Connected.IsEmpty || theirs.Voters.SetEquals(VotersIn(isNew ? _file : _stored))) return;
+        var before = isNew ? Peer.Recover(Durable.Empty) with { Connected = _zab.Connected } : _zab;
+        var sender = Dice.AnyIn(before.Connected);
+        var ballot = new Notification(new(sender, 1, LoggedAt), 1, Standing.Looking)
+        {
+            Members = theirs,
+            HasAcceptedEpoch = !Dice.OneIn(4),
+            CanVote = true,
+        };
+        var (after, effects, _) = peer.Take(before, new Received(sender, ballot));
+        Note(() => $"{(isNew ? "with an empty folder, " : "")}it hears {ballot}: {string.Join(", ", effects)}");
+
+        var (adopts, members) = (isNew && ballot.HasAcceptedEpoch, peer.MembersOf(after));
+        var told = effects.OfType<Send>()
+            .Where(send => send.Message is Notification { Members: { } own } && own.Founders.SetEquals(theirs.Voters));
+        Require(FoundersRule, "only a new server joins an existing ensemble. It stores that, and tells all its peers",
+            adopts ? effects.Any(effect => effect is Persist { Write: AdoptFounders })
+                && members.Voters.SetEquals(theirs.Voters) && before.Connected.SetEquals(told.Select(send => send.To))
+            : effects.IsEmpty && after == before);
+        Require(FoundersRule, "no server is both a voter and an observer", !members.Voters.Overlaps(members.Observers));
     }
 
     /// <param name="effects">The effects of the server's last step.</param>

@@ -22,13 +22,16 @@ internal sealed partial class MembershipWorld(Rules rules) : RandomWorld<Members
     private ReconfigSettings _settings = null!;
     private NodeState _zab = null!;
 
-    private enum Kind { Start, Request, Lead, Follow, Elect, Meet, Boot }
+    private enum Kind { Start, Request, Lead, Follow, Elect, Meet, Boot, Hear }
 
     /// <summary>The source of the member list in the server's data directory.</summary>
     private enum ChosenBy { ThisFile, FirstFile, EditedFiles, Request }
 
     public static IReadOnlyList<string> Kinds { get; } =
-        ["start", "reconfig", "leader learns files", "follow", "elect", "another ensemble answers", "restart"];
+    [
+        "start", "reconfig", "leader learns files", "follow", "elect", "another ensemble answers", "restart",
+        "other founders",
+    ];
 
     public static IReadOnlyList<string> Goals { get; } = [Accepted, FilesWin, Stops, CopyRefused, Rewrites];
 
@@ -72,6 +75,7 @@ internal sealed partial class MembershipWorld(Rules rules) : RandomWorld<Members
             case Kind.Elect: Elect(); break;
             case Kind.Meet: MeetOtherEnsembles(); break;
             case Kind.Boot: Boot(); break;
+            case Kind.Hear: HearOtherFounders(); break;
         }
     }
 
@@ -136,19 +140,23 @@ internal sealed partial class MembershipWorld(Rules rules) : RandomWorld<Members
         Note(() => $"it leads {string.Join(',', Ready)}, and has links to {string.Join(',', _zab.Connected)}");
     }
 
-    private Step<ReconfigState, ReconfigEffect> Give(
-        ReconfigInput input, ReconfigState? state = null, NodeId? at = null)
+    private Peer PeerAt(NodeId id)
     {
         var file = ConfigOf(_file);
-        var zab = new PeerSettings(at ?? _self, file.Voters)
+        return rules.New<Peer>(new PeerSettings(id, file.Voters)
         {
             Observers = file.Observers,
             Addresses = file.Addresses,
             Version = _fileVersion,
-        };
-        var core = rules.New<Reconfigurer>(rules.New<Peer>(zab), _settings);
+        });
+    }
+
+    private Step<ReconfigState, ReconfigEffect> Give(
+        ReconfigInput input, ReconfigState? state = null, NodeId? at = null)
+    {
+        var core = rules.New<Reconfigurer>(PeerAt(at ?? _self), _settings);
         var step = core.Take(state ?? core.Initial, input);
-        Note(() => $"server {zab.Self} acts: {string.Join(", ", step.Effects)}");
+        Note(() => $"server {at ?? _self} acts: {string.Join(", ", step.Effects)}");
         Pin(input, step.Effects);
         return step;
     }
@@ -157,12 +165,17 @@ internal sealed partial class MembershipWorld(Rules rules) : RandomWorld<Members
     {
         Require(rule, "clients read the new lines and their version",
             change.Text == string.Concat(lines.Select(line => $"{line}\n")) + $"version={version.Value:x}");
-        Require(rule, "the log gets the new lines", change.Wanted.Voters.SetEquals(VotersIn(lines))
-            && change.Wanted.Voters.Union(change.Wanted.Observers).Select(Logged).SequenceEqual(lines));
-        Require(rule, "the voters that leave can be reached until the change is committed", Members
-            .Where(old => !old.IsObserver && LineOf(old.Node, lines) is null)
+        var joint = PeerAt(_self).Take(_zab, new Proposed(new(default) { Members = change.Wanted })).Effects
+            .Select(effect => ((effect as Persist)?.Write as Append)?.Txn.Members).OfType<MemberConfig>()
+            .FirstOrDefault();
+        Require(rule, "the log gets the new lines and their version, in a joint configuration with the old voters",
+            joint is { IsJoint: true } && joint.Version == version && joint.Voters.SetEquals(VotersIn(lines))
+            && joint.Former.SetEquals(VotersIn(_stored)) && joint.Founders.SetEquals(VotersIn(_stored))
+            && joint.Voters.Union(joint.Observers).Select(Logged).SequenceEqual(lines));
+        Require(rule, "the leader and the voters that leave can be reached until the change is committed", Members
+            .Where(old => (!old.IsObserver || old.Node == _self) && LineOf(old.Node, lines) is null)
             .All(old => Logged(old.Node)?.Host == old.Host));
 
-        ServerLine? Logged(NodeId id) => Parse(new(id, change.Wanted.Addresses.GetValueOrDefault(id, "")));
+        ServerLine? Logged(NodeId id) => Parse(new(id, joint?.Addresses.GetValueOrDefault(id) ?? ""));
     }
 }

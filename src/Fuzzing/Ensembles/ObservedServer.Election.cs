@@ -16,12 +16,6 @@ internal sealed partial class ObservedServer
         Decides = new("ZAB-LIVE-4", "a server leads once all connected voters, a quorum, support it, and follows once "
             + "a peer leads");
 
-    /// <summary>When the server last stepped down as leader, or started in a crash loop.</summary>
-    private long? _steppedDownMs;
-
-    /// <summary>The peers whose connections have broken since the server started.</summary>
-    private ImmutableSortedSet<NodeId> _lost = [];
-
     /// <summary>Whether this server and all others have said that they never accepted an epoch.</summary>
     private bool IsNew => Written.AcceptedEpoch == 0
         && Links.Values.Count(link => link.IsMember && link.Heard?.HasAcceptedEpoch == false)
@@ -33,7 +27,9 @@ internal sealed partial class ObservedServer
 
     private Vote OwnVote => new(Self, Written.CurrentEpoch, Log.Last) { Failures = State.Failures };
 
-    private bool CouldLead => Stands == Standing.Looking && State.Vote == OwnVote && IsQuorumWith(Supports);
+    private bool IsCandidate => Stands == Standing.Looking && State.Vote == OwnVote;
+
+    private bool CouldLead => IsCandidate && IsQuorumWith(Supports);
 
     private bool AllVotersSupport =>
         Links.Values.All(link => !link.IsMember || Supports(link) || link.Heard?.Standing == Standing.Joining);
@@ -41,7 +37,10 @@ internal sealed partial class ObservedServer
     private static (bool, int, int, Zxid, NodeId) RankOf(Vote vote) =>
         (!vote.IsBlank, -vote.Failures, vote.CurrentEpoch, vote.LastZxid, vote.Candidate);
 
-    private bool Supports(Dialog link) => (link.Heard?.Standing, link.Heard?.Vote) == (Standing.Looking, State.Vote);
+    private static bool VotesFor(Vote vote, Dialog link) =>
+        (link.Heard?.Standing, link.Heard?.Vote) == (Standing.Looking, vote);
+
+    private bool Supports(Dialog link) => VotesFor(State.Vote, link);
 
     private IEnumerable<Vote> VotesForThemselves(Standing standing) => Links
         .Where(link => link.Value.Heard is { } m && (m.Standing, m.Vote.Candidate) == (standing, link.Key))
@@ -49,23 +48,18 @@ internal sealed partial class ObservedServer
 
     private void CheckElection()
     {
-        if (HasLeft && Last.Before.Leader == Self) _steppedDownMs = NowMs;
         Require(Spreads, Links.Values.All(link => link.Follows || link.Said?.CanVote == HasVote));
         Require(Spreads, Links.Values.All(l => l.Follows || (l.Said?.Vote, l.Said?.Standing) == (State.Vote, Stands)));
         if (HasJoined) CheckMandate();
         if (Last.Input is Received { Message: Notification m } r && Links.ContainsKey(r.From)) CheckAnswer(r.From, m);
         if (State.Leader is not null) return;
 
-        Require(Decides, !(CouldLead && AllVotersSupport && _steppedDownMs is null && _lost.IsEmpty)
+        Require(Decides, !(CouldLead && AllVotersSupport && !_isBackingOff)
             && (HasVote != Written.HasVote || !VotesForThemselves(Standing.Leading).Any()));
         if (Stands != Standing.Looking) return;
 
         var candidates = VotesForThemselves(Standing.Looking);
-        // The server is a candidate itself if it is connected to a quorum of voters. It is free to count or ignore a
-        // peer that has reconnected but not yet sent a notification.
-        if (IsQuorumWith(link => link.Heard is { } m ? m is { Standing: not Standing.Joining, CanVote: true }
-            : !link.IsReopened || State.Vote == OwnVote))
-            candidates = candidates.Append(OwnVote);
+        if (IsQuorumOf(MayVote)) candidates = candidates.Append(OwnVote);
         Require(Truthful, State.Vote.IsBlank ? State.Vote.Candidate == Self : candidates.Contains(State.Vote));
         Require(Climbs, candidates.All(vote => vote.IsBlank || RankOf(vote).CompareTo(RankOf(State.Vote)) <= 0));
     }
@@ -88,9 +82,9 @@ internal sealed partial class ObservedServer
 
     private void CheckMandate()
     {
-        // A server may lead without waiting if it hasn't stepped down recently and all voters support it. On a connect,
-        // skip the second condition: the new voter may have been added just after the decision.
-        var mayBeQuick = !(NowMs - _steppedDownMs < setup.InitMs) && (Last.Input is Connected || AllVotersSupport);
+        // A server may lead without waiting if it isn't backing off and all voters support it. On a connect, skip
+        // the second condition: the new voter may have been added just after the decision.
+        var mayBeQuick = !_isBackingOff && (Last.Input is Connected || AllVotersSupport);
         if (State.Leader != Self) Require(Convinced, VotesForThemselves(Standing.Leading).Contains(State.Vote));
         else Require(Elected, HasVote && IsQuorumWith(Supports) && (mayBeQuick || Last.Input is AlarmFired));
     }

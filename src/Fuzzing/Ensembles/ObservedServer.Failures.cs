@@ -2,56 +2,79 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>
-/// Checks that a server that keeps failing as leader lowers its own rank in elections, so that another server can win.
-/// </summary>
+/// <summary>Checks that a server that keeps failing as leader or candidate lowers its own rank in elections, so that
+/// another server can win. Its backoff and its dropouts are derived from its links, alarms and roles.</summary>
 [Rule("ZAB-INV-27"), Rule("ZAB-INV-28")]
 internal sealed partial class ObservedServer
 {
     private static readonly Requirement
-        Blameless = new("ZAB-INV-27", "a server ranks itself lower only after a failure of its own, and by one step"),
-        Sinks = new("ZAB-INV-27", "a leader that fails twice within initLimit, or keeps crashing, ranks itself lower"),
+        Blameless = new("ZAB-INV-27", "a server ranks itself lower only for a failure during its backoff, by one step"),
+        Sinks = new("ZAB-INV-27", "a server that fails during its backoff, or keeps crashing, ranks itself lower"),
         Forgiven = new("ZAB-INV-27", "a server forgets its failures after initLimit in one role, and no earlier"),
-        GivesWay = new("ZAB-INV-28", "a new leader whose links keep breaking steps down, even if each opens again");
+        GivesWay = new("ZAB-INV-28", "a leader whose links keep breaking steps down, even if each opens again");
 
-    /// <summary>The peers whose connections have broken since the server began to lead or follow.</summary>
-    private ImmutableHashSet<NodeId> _lostInTerm = [];
-
-    /// <summary>
-    /// Whether the server has stepped down as leader in the last step, in a way that counts as a failure. Two cases
-    /// don't count: it has just caught up from a follower, or its voters switched to another candidate before it had an
-    /// epoch.
+    /// <summary>Whether the server has stepped down or failed since it last kept one role for <c>initLimit</c>.
     /// </summary>
-    private bool HasFailedAsLeader => HasLeft && Last.Before.Leader == Self
+    private bool _isBackingOff;
+
+    /// <summary>The time in elections since it last kept one role that long, in whole repetitions of a vote.</summary>
+    private long _electingMs;
+
+    /// <summary>The peers whose links have broken during the server's present wait for votes or ACKs.</summary>
+    private ImmutableHashSet<NodeId> _dropouts = [];
+
+    /// <summary>Whether the server was a candidate before the last step, and whether that step broke one link too
+    /// many for a candidate or leader.</summary>
+    private bool _wasCandidate, _hasLostTooMany;
+
+    private bool HasSteppedDown => HasLeft && Last.Before.Leader == Self;
+
+    /// <summary>A leader that steps down hasn't failed if it has just caught up from a follower, or if its voters
+    /// switched to another candidate before it had an epoch.</summary>
+    private bool HasFailed => _hasLostTooMany || HasSteppedDown
         && !Last.Step.Effects.Any(effect => effect is Persist { Write: EnterEpoch })
         && Last is not { Input: Received { Message: Notification }, Before.Epoch: 0 };
 
-    private void CheckLostLinks(Input input)
-    {
-        if (HasJoined) _lostInTerm = [];
-        if (HasJoined || State.Leader != Self || Service.Serves) return;
-        if (((input as Disconnected)?.Peer ?? (input as Connected)?.Peer) is not { } peer) return;
-        if (!Last.Before.Connected.Contains(peer)) return;
+    /// <summary>Returns whether a peer has a vote, as far as this server knows. A dropout must say so again.</summary>
+    private bool MayVote(NodeId peer) => Links[peer] is var link && link.Turn > 0 ? link.HasVote
+        : link.Heard is { } m ? m is { Standing: not Standing.Joining, CanVote: true } : !_dropouts.Contains(peer);
 
-        _lostInTerm = _lostInTerm.Add(peer);
-        var steady = Links.Count(one => one.Value.IsMember && (one.Value.HasEntered || !_lostInTerm.Contains(one.Key)));
-        Require(GivesWay, 2 * (1 + steady) > setup.Members.Count);
+    private void LoseLink(NodeId peer)
+    {
+        var leads = Last.Before.Leader == Self;
+        var dropsOut = leads ? !Service.Serves || Service.Applied < Log.Last
+            : Last.Before.Leader is null && _electingMs >= setup.SyncMs && (_wasCandidate || !MayVote(peer));
+        if (dropsOut) _dropouts = _dropouts.Add(peer);
+        Links = Links.Remove(peer);
+        _hasLostTooMany = (leads || _wasCandidate) && !_dropouts.IsEmpty
+            && !IsQuorumOf(other => MayVote(other) && (Links[other].HasEntered || !_dropouts.Contains(other)));
+        Require(GivesWay, !(leads && _hasLostTooMany) || HasLeft);
     }
 
     private void CheckFailures()
     {
         var (before, now) = (Last.Before.Failures, State.Failures);
+        var due = before + (HasFailed && _isBackingOff ? 1 : 0);
         if (Last.Input is Started)
-        {
-            var isInCrashLoop = Disk.EarlyCrashes > 1;
-            Require(isInCrashLoop ? Sinks : Blameless, isInCrashLoop == now > 0);
-            Require(Blameless, now < Math.Clamp(Disk.EarlyCrashes, 1, 3));
-            if (isInCrashLoop) _steppedDownMs = NowMs;
-        }
-        var hasLostALink = Last is { Before.Leader: null, Input: Connected or Disconnected or AlarmFired };
-        Require(Blameless, now <= before + (HasFailedAsLeader || hasLostALink ? 1 : 0));
-        Require(Sinks, now > before || !(HasFailedAsLeader && NowMs - _steppedDownMs < setup.InitMs));
-        Require(Forgiven, now >= before || now == 0 && IsUpToDate && !(NowMs - _steppedDownMs < setup.InitMs));
+            (due, _isBackingOff) = (Math.Clamp(Disk.EarlyCrashes - 1, 0, 2), Disk.EarlyCrashes > 1);
+        if (Last is { Input: AlarmFired { Alarm: Alarm.Synchronization }, Before.Phase: Phase.Broadcast })
+            (due, _isBackingOff, _electingMs) = (0, false, 0);
+        Require(due == 0 && before > 0 ? Forgiven : Blameless, now <= due);
+        Require(now < before ? Forgiven : Sinks, now >= due);
         Require(Forgiven, now == 0 || !Service.Serves || NowMs - _sinceMs <= setup.InitMs);
+
+        _isBackingOff |= HasFailed || HasSteppedDown;
+        if (Last is { Input: AlarmFired { Alarm: Alarm.ElectionResend }, Before.Leader: null }
+            && Sent.All(sent => sent.Message is not null))
+            _electingMs += setup.VoteMs;
+        if (HasFailed || HasLeft || HasJoined || Last.Step.Effects.Any(effect => effect is Activate or Deliver))
+            _dropouts = [];
+    }
+
+    /// <summary>A server that becomes a candidate begins a new wait for votes.</summary>
+    private void NoteCandidacy()
+    {
+        if (IsCandidate && !_wasCandidate) _dropouts = [];
+        (_wasCandidate, _hasLostTooMany) = (IsCandidate, false);
     }
 }

@@ -39,7 +39,8 @@ internal sealed partial class ObservedServer
         CEpoch m => (m.AcceptedEpoch, m.HasVote) == (Written.AcceptedEpoch, HasVote),
         NewEpoch m => m.Epoch == Disk.AcceptedEpoch && (link.IsMember ? m.Epoch >= link.Accepted : Service.Serves),
         AckEpoch m => Written.AcceptedEpoch == link.Epoch
-            && (link.Follows ? m.Promised == (link.Votes && link.Epoch > link.Accepted) : !m.Promised && IsAhead(link))
+            && (link.Follows ? m.Promised == (link.Votes && link.Epoch > link.Accepted)
+                : !m.Promised && MayCopyFrom(link))
             && (!m.Promised || Disk.AcceptedEpoch == link.Epoch)
             && (m.CurrentEpoch, m.LastZxid) == (Written.CurrentEpoch, Log.Last)
             && m.EpochEnds.SequenceEqual(State.Durable.History.EpochEnds()),
@@ -59,7 +60,8 @@ internal sealed partial class ObservedServer
     private bool MayWrite(Write write) => write switch
     {
         AcceptEpoch w when State.Leader == Self && !HasLeft =>
-            IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch),
+            IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch)
+            && (!MissesPeer || NowMs - _sinceMs >= setup.VoteMs || Last.Input is Connected),
         EnterEpoch w when ToSource?.Report is { } copied =>
             (w.Epoch, Log.Last) == (copied.CurrentEpoch, copied.LastZxid) && HasLeft,
         InstallSnapshot w when ToSource is not null => w.Zxid >= Log.Last,
@@ -86,7 +88,7 @@ internal sealed partial class ObservedServer
     private bool HasObeyed(Input input) => input switch
     {
         Received { Message: AckEpoch } when ToLeader is not null => Sent is [.., (_, NewLeader)],
-        Received { Message: AckEpoch m } r => m.CurrentEpoch < State.Epoch || !IsAhead(Links[r.From]),
+        Received { Message: AckEpoch } r => !IsOvertakenBy(Links[r.From]),
         Received { Message: Diff m } => Log.Last == m.From,
         Received { Message: Trunc m } => Log.Last == m.To,
         Received { Message: Snap m } => Log.Last == m.Zxid && Service.Applied == m.Zxid,
@@ -112,12 +114,11 @@ internal sealed partial class ObservedServer
     {
         AlarmFired => HasWaitedLongEnough(),
         Received { Message: Notification } => !IsQuorumWith(link => link.Votes),
-        Disconnected or Connected => !IsQuorumWith(link => link.Votes && (link.HasEntered || !link.IsReopened))
-            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(MayPromise),
+        Disconnected or Connected => !IsQuorumWith(link => link.Votes || VotesFor(Last.Before.Vote, link))
+            || _hasLostTooMany || IsEpochLost && !Sources.Any(),
         Received { Message: CEpoch m } =>
             m.AcceptedEpoch > Last.Before.Epoch && m.AcceptedEpoch == State.Durable.AcceptedEpoch,
-        Received { Message: AckEpoch } r => IsAhead(Links[r.From])
-            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(MayPromise),
+        Received { Message: AckEpoch } r => IsOvertakenBy(Links[r.From]) || IsEpochLost && !Sources.Any(),
         _ => Log.Last == Zxid.Of(Last.Before.Epoch, setup.MaxCounter),
     };
 
@@ -156,7 +157,8 @@ internal sealed partial class ObservedServer
     {
         if (ToLeader is { } own && Pending.IsEmpty)
             Require(Answers, !own.AwaitsFollower && (!own.HasEntered || !HasVote || own.Acked == Log.Last));
-        if (State.Leader == Self) Require(Answers, Service.Serves ? !KeepsAnybodyWaiting() : !WaitsInVain());
+        if (State.Leader == Self)
+            Require(Answers, Service.Serves ? !KeepsAnybodyWaiting() : !WaitsInVain() && !DelaysEpoch);
 
         Require(Status, State.Durable with { History = Log } == Written && State.LastZxid == Log.Last);
         Require(Status, (State.Delivered, IsUpToDate && HasVote) == Service && State.HasVote == HasVote);
@@ -180,7 +182,7 @@ internal sealed partial class ObservedServer
     private bool WaitsInVain() => Last is { Input: Received { Message: AckEpoch }, Step.Ignored: null }
         && ToSource is null && Written.CurrentEpoch < State.Epoch && IsQuorumWith(link => link.Votes)
         && Links.Values.Count(link => link.Votes && link.Report is null) is var awaited
-        && (awaited == 0 || State.Failures == 0 && IsQuorumWith(link => link.Votes && link.Report is not null)
+        && (awaited == 0 || State.Failures == 0 && IsQuorumWith(HasAnswered)
             && 2 * (1 + _promised.Count + awaited) <= setup.Members.Count);
 
     private bool IsOnDisk(Zxid zxid) => zxid <= Disk.History.Last && zxid <= Log.Last;
@@ -194,7 +196,7 @@ internal sealed partial class ObservedServer
 
     /// <summary>Returns whether a voter has reported a more recent history than this leader has.</summary>
     private bool IsAhead(Dialog link) => link is { HasVote: true, Report: { } report }
-        && (report.CurrentEpoch, report.LastZxid).CompareTo((Written.CurrentEpoch, Log.Last)) > 0;
+        && RecencyOf(report).CompareTo((Written.CurrentEpoch, Log.Last)) > 0;
 
     /// <summary>Returns whether both this leader and the follower have a transaction.</summary>
     private bool Shares(Dialog link, Zxid zxid) =>

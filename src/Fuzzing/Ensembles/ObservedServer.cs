@@ -91,8 +91,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         Require(Obeys, isStale || HasLeft || HasObeyed(input));
         if (HasLeft) (_promised, _acked) = ([], []);
         CheckFailures();
-        CheckLostLinks(input);
         CheckElection();
+        NoteCandidacy();
         CheckDebts();
         Broken ??= Requirement.FirstBroken(NodeState.Invariants, State, this)
             ?? Requirement.FirstBroken(NodeState.StepInvariants, (before, State), this);
@@ -107,12 +107,11 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
             case Received r: return TryReceive(r.From, r.Message);
             case Connected c when c.Peer == Self: return false;
             case Connected c:
-                if (Links.ContainsKey(c.Peer)) _lost = _lost.Add(c.Peer);
-                var opened = new Dialog(NowMs, NowMs, NowMs, IsMember(c.Peer)) { IsReopened = _lost.Contains(c.Peer) };
-                Links = Links.SetItem(c.Peer, opened);
+                if (Links.ContainsKey(c.Peer)) LoseLink(c.Peer);
+                Links = Links.Add(c.Peer, new(NowMs, NowMs, NowMs, IsMember(c.Peer)));
                 break;
             case Disconnected d when !Links.ContainsKey(d.Peer): return false;
-            case Disconnected d: (Links, _lost) = (Links.Remove(d.Peer), _lost.Add(d.Peer)); break;
+            case Disconnected d: LoseLink(d.Peer); break;
             case Persisted p: _node = _node.AfterWrites(p.Count); break;
             case AlarmFired a: _alarms = _alarms.RemoveAll(set => set.Alarm == a.Alarm); break;
             case Proposed: return Service.Serves && Last.Before.Leader == Self;
@@ -184,6 +183,9 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
     private bool IsQuorumWith(Func<Dialog, bool> counts) =>
         2 * (1 + Links.Values.Count(link => link.IsMember && counts(link))) > setup.Members.Count;
+
+    private bool IsQuorumOf(Func<NodeId, bool> counts) =>
+        2 * (1 + Links.Keys.Count(peer => IsMember(peer) && counts(peer))) > setup.Members.Count;
 
     private void Require(Requirement property, bool holds) =>
         Broken ??= holds ? null : new(property.Rule, property.Text, $"server {Self}: {State}");

@@ -31,6 +31,8 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
         return Ballot(vote, dice.NumberNear(_state.Round, min: 1), standing);
     }
 
+    public Notification VoteFor(Vote vote) => Ballot(vote, _state.Round, Standing.Looking);
+
     private Message ForRole() =>
         _state.Leading is { CatchUp: not null, MostRecent: { } recent } ? Towards(recent)
         : _state.Leader == receiver.Self ? FromFollower()

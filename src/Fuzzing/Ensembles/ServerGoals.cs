@@ -35,6 +35,10 @@ internal static class ServerGoals
         new("a leader sends TRUNC", step => Has(step, effect => effect is Send { Message: Trunc })),
         new("a leader catches up", step =>
             step.Before.Leading?.CatchUp is not null && Has(step, effect => effect is Persist { Write: EnterEpoch })),
+        new("a leader chooses among histories", step =>
+            step.Step.State.Leading is { CatchUp: not null, Ahead.Length: > 1 }),
+        new("a candidate fails", step => step.Before.Leader is null && step.Step.State.Failures > step.Before.Failures),
+        new("a backoff ends", step => step.Before.IsBackingOff && !step.Step.State.IsBackingOff),
         new("a follower sends its history", step => step.Step.State.Following is { HasSentHistory: true }),
         new("a link replaces an open link", step =>
             step.Input is Connected link && step.Before.Connected.Contains(link.Peer)),

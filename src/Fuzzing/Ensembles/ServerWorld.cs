@@ -12,13 +12,13 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
     private enum Kind
     {
         Start, Connect, ValidMessage, AnyMessage, Disk, Propose, Snapshot, Alarm,
-        Vote, DoubtfulMessage, OddInput, Disconnect, Restart, Silence,
+        Vote, DoubtfulMessage, OddInput, Disconnect, Restart, Silence, Campaign,
     }
 
     public static IReadOnlyList<string> Kinds { get; } =
     [
         "start", "connect", "valid message", "any message", "disk", "propose", "snapshot", "alarm",
-        "!vote", "!message that ends a term", "!odd input", "!disconnect", "!restart", "!silence",
+        "!vote", "!message that ends a term", "!odd input", "!disconnect", "!restart", "!silence", "!campaign",
     ];
 
     public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.All.Select(goal => goal.Name)];
@@ -45,6 +45,8 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         if (!_server.Pending.IsEmpty) Add(Kind.Disk);
         if (_server.State.IsEstablished) AddAll(Kind.Propose, Kind.Silence, Kind.Silence);
         if (_server.Service.Serves || _server.NextSnapshotInput is SnapshotTaken) Add(Kind.Snapshot);
+        if (_server is { State.Leader: null, HasVote: true } && _setup.Members.Contains(_server.Self))
+            Add(Kind.Campaign);
         AddAll(Kind.Alarm, Kind.OddInput, Kind.Restart, Kind.Silence);
 
         void Add(Kind kind, int peer = 0) => moves.Add(new((int)kind, _server.Self.Value - 1, peer));
@@ -62,6 +64,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
             case Kind.Restart: Boot(_server.Self, Dice.OneIn(4) ? Durable.Empty : _server.DiskAfterCrash(Dice)); break;
             case Kind.Alarm: Wait(Dice.Below(_setup.TickMs + 1)); break;
             case Kind.Silence: WaitInSilence(_server.NowMs + Dice.Below((int)(_setup.InitMs + _setup.SyncMs))); break;
+            case Kind.Campaign: Campaign(); break;
             case var kind: Give(InputOf(kind, new(move.Other))); break;
         }
         // A message that may end the term is first tried on a copy, so that runs get far.
@@ -108,6 +111,23 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         // The note of the last commit may be ahead of a log whose last writes were lost.
         var noted = Dice.AnyOf(Dice.ZxidIn(disk.History), Dice.ZxidIn(Dice.Log(disk.AcceptedEpoch)));
         if (Dice.OneIn(4)) Give(new CommitRecalled(noted));
+    }
+
+    /// <summary>Lets most voters elect the server, and takes it some way into its term. Random votes rarely do.
+    /// </summary>
+    private void Campaign()
+    {
+        var voters = _setup.Members.Remove(_server.Self).Where(_ => !Dice.OneIn(8)).ToList();
+        foreach (var peer in voters.Where(peer => !_server.Links.ContainsKey(peer))) Give(new Connected(peer));
+        foreach (var peer in voters) Give(From(peer, all => all.VoteFor(Vote.Blank(peer))));
+        foreach (var peer in voters) Give(From(peer, all => all.VoteFor(_server.State.Vote)));
+        for (var left = Dice.Below(8 * _setup.Members.Count); left > 0 && !_server.Links.IsEmpty; left--)
+        {
+            if (Broken is not null || _server.HasLeft) return;
+            if (!_server.Pending.IsEmpty) Give(InputOf(Kind.Disk, default));
+            else if (_server.State.Leader is null) Wait(_setup.VoteMs);
+            else Give(InputOf(Kind.ValidMessage, AnyLink()));
+        }
     }
 
     /// <summary>Lets time pass while some peers go on sending heartbeats, and the others are silent. The peers of
