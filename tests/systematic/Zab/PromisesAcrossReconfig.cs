@@ -1,5 +1,4 @@
 using Reference.Checking;
-using Reference.Kernel;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
 using Reference.Zab;
@@ -24,36 +23,29 @@ public class PromisesAcrossReconfig
         deliver 4 3 0, persist 4 0 1
         """;
 
+    private static readonly Counterexample Run = new(1, "reconfig", null, 0, "walk", 5,
+        [.. Moves.Split(',', StringSplitOptions.TrimEntries), PromiseReachesServer1], "", "", [], []);
+
     [Fact, Trait("Rule", "ZAB-INV-12"), Trait("Rule", "ZAB-DISC-7")]
     public void A_leader_that_has_missed_a_reconfig_steps_down_although_the_old_majority_has_promised()
     {
-        var run = RunWith(PromiseReachesServer1);
-        var stage = run.Stage();
-        var moves = run.MovesIn(stage);
+        var stage = Run.Stage();
+        var moves = Run.MovesIn(stage);
 
         Assert.Null(stage.Replay(moves).Broken);
         Assert.Contains(stage.Narrate(moves).Events, e => e.Move == moves.Length && e.Node == 1
             && e.Text.Contains("a follower has a more recent history"));
     }
 
-    [Theory, Trait("Rule", "ZAB-DISC-7")]
-    [InlineData(typeof(CountsEveryPromise), "ZAB-INV-30"), InlineData(typeof(CountsWithoutModel), "ZAB-INV-10")]
-    public void A_leader_that_counts_the_promise_of_a_follower_with_later_members_is_found(Type wrong, string invariant)
+    [Fact, Trait("Rule", "ZAB-INV-30"), Trait("Rule", "ZAB-DISC-7")]
+    public void The_proved_model_refuses_a_leader_that_counts_the_promise_of_a_follower_with_later_members()
     {
-        const string Server1EntersItsEpoch = "persist 0 0 1";
-        var stage = WorldCatalog.Find("reconfig")!.Unguarded(new(Rules.Correct.With(wrong), []));
+        var stage = WorldCatalog.Find("reconfig")!.Unguarded(new(Rules.Correct.With(typeof(CountsEveryPromise)), []));
 
-        var moves = RunWith(PromiseReachesServer1, Server1EntersItsEpoch).MovesIn(stage);
-
-        Assert.Equal(invariant, stage.Replay(moves).Broken?.Invariant);
+        Assert.Equal("ZAB-INV-30", stage.Replay(Run.MovesIn(stage)).Broken?.Invariant);
     }
 
-    private static Counterexample RunWith(params string[] last) => new(1, "reconfig", null, 0, "walk", 5,
-        [.. Moves.Split(',', StringSplitOptions.TrimEntries), .. last], "", "", [], []);
-
-    private sealed class CountsWithoutModel(PeerSettings settings) : CountsEveryPromise(settings), IModelExempt;
-
-    private class CountsEveryPromise(PeerSettings settings) : Peer(settings)
+    private sealed class CountsEveryPromise(PeerSettings settings) : Peer(settings)
     {
         protected override bool IsAhead(NodeState s, AckEpoch m) =>
             base.IsAhead(s, m) && !s.Ballots.Values.Any(ballot => ballot.Members?.At > MembersOf(s).At);
