@@ -67,9 +67,9 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
             case Kind.Campaign: Campaign(); break;
             case var kind: Give(InputOf(kind, new(move.Other))); break;
         }
-        // A message that may end the term is first tried on a copy, so that runs get far.
+        // An input that may end the term is first tried on a copy, so that runs get far.
         if (Broken is not null || _server.Links.IsEmpty) return;
-        var doubtful = InputOf(Dice.AnyOf(Kind.DoubtfulMessage, Kind.AnyMessage), default);
+        var doubtful = InputOf(Dice.AnyOf(Kind.DoubtfulMessage, Kind.AnyMessage, Kind.Disconnect), default);
         if (_server.After(doubtful).Broken is not null) Give(doubtful);
     }
 
@@ -126,7 +126,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
             if (Broken is not null || _server.HasLeft) return;
             if (!_server.Pending.IsEmpty) Give(InputOf(Kind.Disk, default));
             else if (_server.State.Leader is null) Wait(_setup.VoteMs);
-            else Give(InputOf(Kind.ValidMessage, AnyLink()));
+            else Give(InputOf(Dice.OneIn(16) ? Kind.Connect : Kind.ValidMessage, AnyLink()));
         }
     }
 
