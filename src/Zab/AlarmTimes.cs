@@ -25,6 +25,8 @@ public readonly record struct AlarmTimes(int TickTime, int InitLimit, int SyncLi
     public long Of(Alarm alarm) => alarm switch
     {
         Alarm.ElectionSettles when FinalizeWait is { } wait => wait,
+        // A candidate that spoke only once in each syncLimit would often be taken for silent.
+        Alarm.ElectionResend when SyncLimit == 1 => Math.Min(MaxElectionMs, Of(Alarm.Heartbeat)),
         Alarm.ElectionResend or Alarm.ElectionSettles => Math.Min(MaxElectionMs, TickTime),
         Alarm.Discovery or Alarm.Synchronization => (long)InitLimit * TickTime,
         Alarm.Heartbeat => Math.Max(1, TickTime / 2),

@@ -25,6 +25,9 @@ internal sealed record EnsembleSetup(
 
     public long VoteMs => Math.Min(TickMs, 200);
 
+    /// <summary>A server repeats its vote at least twice in <c>syncLimit</c>.</summary>
+    public long ResendMs => Math.Min(VoteMs, SyncMs / 2);
+
     public long PingMs => TickMs / 2;
 
     public static EnsembleSetup Random(Dice dice)

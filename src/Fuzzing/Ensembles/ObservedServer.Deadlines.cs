@@ -9,7 +9,7 @@ internal sealed partial class ObservedServer
     private static readonly Requirement
         StepsDown = new("ZAB-TIME-2", "a leader that hears no quorum steps down within twice syncLimit"),
         LeavesLeader = new("ZAB-TIME-3", "a follower leaves a leader that has been silent for syncLimit"),
-        RepeatsVote = new("ZAB-TIME-5", "a server without a leader repeats its vote every 200 ms, or every tick"),
+        RepeatsVote = new("ZAB-TIME-5", "a server without a leader repeats its vote often, and twice in syncLimit"),
         Settles = new("ZAB-TIME-5", "a candidate with a quorum leads within 200 ms, or within a tick"),
         LeavesCandidate = new("ZAB-TIME-5", "a server gives up on a candidate that has been silent for syncLimit"),
         Joins = new("ZAB-TIME-5", "discovery and synchronization each end within initLimit"),
@@ -64,10 +64,10 @@ internal sealed partial class ObservedServer
     {
         if (State.Leader is null)
         {
-            Require(RepeatsVote, Links.Values.All(link => Since(link.SaidMs) <= setup.VoteMs));
+            Require(RepeatsVote, Links.Values.All(link => Since(link.SaidMs) <= setup.ResendMs));
             Require(Settles, Since(_outvotedMs) <= setup.VoteMs);
             if (Links.TryGetValue(State.Vote.Candidate, out var candidate))
-                Require(LeavesCandidate, Since(candidate.HeardMs) < setup.SyncMs + 2 * setup.VoteMs);
+                Require(LeavesCandidate, Since(candidate.HeardMs) < setup.SyncMs + 2 * setup.ResendMs);
         }
         else if (!IsUpToDate) Require(Joins, NowMs - _sinceMs <= setup.InitMs);
         else if (ToLeader is { } leader) Require(LeavesLeader, Since(leader.HeardMs) <= setup.SyncMs);

@@ -66,7 +66,7 @@ internal sealed partial class ObservedServer
         _isBackingOff |= HasFailed || HasSteppedDown;
         if (Last is { Input: AlarmFired { Alarm: Alarm.ElectionResend }, Before.Leader: null }
             && Sent.All(sent => sent.Message is not null))
-            _electingMs += setup.VoteMs;
+            _electingMs += setup.ResendMs;
         if (HasFailed || HasLeft || HasJoined || Last.Step.Effects.Any(effect => effect is Activate or Deliver))
             _dropouts = [];
     }

@@ -232,6 +232,10 @@ public class PeerElectionTests
         Assert.Equal((Phase.Election, false), (step.State.Phase, step.State.Ballots.ContainsKey(One)));
     }
 
+    [Theory, InlineData(2), InlineData(100), InlineData(200), InlineData(2000), Trait("Rule", "ZAB-ELECT-7")]
+    public void A_candidate_repeats_its_vote_at_least_twice_within_a_syncLimit_of_one_tick(int tickTime) =>
+        Assert.InRange(new AlarmTimes(tickTime, InitLimit: 10, SyncLimit: 1).Of(Alarm.ElectionResend), 1, tickTime / 2);
+
     private static Input Resend => new AlarmFired(Alarm.ElectionResend);
 
     /// <summary>Server 1, whose <c>syncLimit</c> of 300 ms ends during the second repetition of its vote.</summary>
