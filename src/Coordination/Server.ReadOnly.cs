@@ -33,7 +33,7 @@ public partial class Server
     protected virtual Step ConnectReadOnly(ServerState s, Connection c, ConnectRequested i)
     {
         if (!i.AcceptsReadOnly) return new(s, [new Close(c.Id, "the client doesn't accept a read-only server")]);
-        if (c.Session != SessionId.None && !MayContinueReadOnly(s, c))
+        if (c.Session != SessionId.None && (HasSeenLostData(s, i.LastZxidSeen) || !MayContinueReadOnly(s, c)))
             return new(s, [new Close(c.Id, "only a leader can say whether the client's session is still open")]);
 
         if (c.Session == SessionId.None)

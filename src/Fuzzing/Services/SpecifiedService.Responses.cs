@@ -53,10 +53,12 @@ internal sealed partial class SpecifiedService
             Blob.Of(Convert.FromHexString($"{i.RandomA:x16}{i.RandomB:x16}")));
         var caller = new KnownCaller(i.Session, []).With(new(KnownCaller.Ip, i.Address), _settings.SkipsAcls);
         var (before, after) = _servers[node].Restore;
+        var hasSeenLostData = i.Session != SessionId.None && before < i.LastZxidSeen && i.LastZxidSeen < after;
         _clients = _clients.Add(new(i, node, _log.Length - 1, caller)
         {
-            HasSeenLostData = before < i.LastZxidSeen && i.LastZxidSeen < after,
-            IsOver = (_servers[node].Leader is null && !MayReadAlone(node, i)) || i.LastZxidSeen > AppliedAt(node).Zxid,
+            HasSeenLostData = hasSeenLostData,
+            IsOver = (_servers[node].Leader is null && (hasSeenLostData || !MayReadAlone(node, i)))
+                || i.LastZxidSeen > AppliedAt(node).Zxid,
             Waiting = i.Session == SessionId.None ? [new(0, open)] : [],
         });
     }

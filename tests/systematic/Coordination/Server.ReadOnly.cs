@@ -119,6 +119,33 @@ public class ServerReadOnlyTests
         Assert.True(step.Effects is [AnswerConnect { TimeoutMs: 0 }, Close]);
     }
 
+    [Theory, InlineData(0, typeof(AnswerConnect)), InlineData(1, typeof(Close)), Trait("Rule", "COORD-MOVE-4")]
+    public void A_read_only_server_resumes_no_session_of_a_client_that_has_seen_what_a_restore_has_lost(
+        int lostTransactions, Type response)
+    {
+        var (core, data) = (new Server(new(new(2)) { ReadOnlyAfterMs = 2000 }), _service[2].Committed);
+        var hello = new ConnectRequested(new(1), "::1", 0, 4000, SessionId.None, Blob.None, 1, 2, default)
+        {
+            AcceptsReadOnly = true,
+        };
+        Input[] inputs =
+        [
+            new Delivered(1002L << 32 | 1, new(default, new Reference.Coordination.Barrier())),
+            new AlarmFired(Alarm.ReadOnly, default),
+        ];
+        var state = inputs.Aggregate(core.InitialState(data), (s, i) => core.Take(s, i).State);
+        var opened = core.Take(state, hello).Effects.OfType<AnswerConnect>().Single();
+
+        var step = core.Take(state, hello with
+        {
+            Session = opened.Session,
+            Password = opened.Password,
+            LastZxidSeen = data.LastZxid + lostTransactions,
+        });
+
+        Assert.IsType(response, Assert.Single(step.Effects));
+    }
+
     private void CutOff(int server)
     {
         _service.Take(server, new Deposed());
