@@ -91,8 +91,9 @@ internal static class ControllerDutyJudge
         var silent = BrokerSet.Of(live.Where(b => s.Reach.Missed.GetValueOrDefault(b) >= Controller.PatientRounds));
         // Apache Kafka's brokers report no lost records, so they count only in the ISR (CTRL-MIX-5).
         var unsure = BrokerSet.Of(state.Elr.Where(b => Controller.IsKafka(s, b)));
+        // A full replica may be the leader of last resort, but doesn't help to commit (CTRL-DISK-4).
         var fit = live.Except(silent).Except(s.ShuttingDown).Except(unsure).Except(view.Suspects)
-            .Except(change.Suspects ?? []);
+            .Except(change.Suspects ?? []).Except(view.Full);
         M._IPending pending = isWriting ? new M.Pending_Stores(StateOf(change.State))
             : view.IsLoaded ? new M.Pending_Idle() : new M.Pending_Rereads();
         return new(StateOf(state), pending, Set(live), Set(silent), Set(fit), core.MinInsyncReplicas(s, id.Topic),

@@ -27,6 +27,26 @@ public partial class Controller
         return usable.Contains(state.Leader) ? view.Offline.Union(view.Full.Remove(state.Leader)) : view.Offline;
     }
 
+    /// <summary>Repeats LeaderAndIsr to the full followers of an unreachable leader, to learn whether they have room
+    /// again. They can't show that by rejoining the ISR, and the leader may stay for as long as they count as full.
+    /// </summary>
+    [Rule("CTRL-DISK-4")]
+    private static ControllerState AskFullReplicasAgain(ControllerState s)
+    {
+        var silent = Silent(s);
+        if (silent.IsEmpty && s.Reach.Complaints.IsEmpty) return s;
+        foreach (var (id, view) in s.Partitions)
+        {
+            if (view.Full.IsEmpty || view.IsWriting || view.State is not { Leader: var leader }) continue;
+            if (s.Topics[id.Topic].Deleting) continue;
+            if (!silent.Contains(leader) && !view.Replicas.Any(replica => Complains(s, replica, leader))) continue;
+            var order = OrderOf(s, id, view, isNew: false);
+            foreach (var full in view.Full.Remove(leader).Except(s.ShuttingDown))
+                if (view.Replicas.Contains(full)) s = Post(s, full, outbox => outbox.WithOrder(order));
+        }
+        return s;
+    }
+
     /// <summary>Updates the sets of full and offline replicas from a LeaderAndIsr response. Brokers don't announce that
     /// a disk has space again. So when a replica marked as full rejoins the ISR, the controller removes it once more,
     /// and learns the disk's state from the response to that change.</summary>

@@ -229,6 +229,7 @@ public partial class Controller
         if (Silent(s).Any(s.Reach.Heard.Except(Silent(counted)).Contains)) counted = RecheckSilentLeaders(counted);
         var silent = Silent(counted).Except(Silent(s)).Except(s.Doubted);
         counted = silent.Aggregate(counted, (s, broker) => RecheckReplicas(s, broker, view => view));
+        counted = AskFullReplicasAgain(counted);
         return silent.IsEmpty && due.IsEmpty ? Done(counted) : Done(counted, new ReportUnreached(silent, due.Length));
     }
 
@@ -271,7 +272,7 @@ public partial class Controller
     {
         if (s.Reach is { Missed.IsEmpty: true, Stuck.IsEmpty: true }) return BrokerSet.Empty;
         var passed = RoundsStuck(s, id, view) >= PatientRounds ? Silent(s).Add(view.State!.Leader) : Silent(s);
-        var keepsLeader = view.State is { } state && !passed.Contains(state.Leader)
+        var keepsLeader = view.State is { } state && !passed.Union(Disabled(s, view)).Contains(state.Leader)
             && KeepsLeader(s, view, state, state.Isr.Except(view.Suspects));
         return !keepsLeader && CanCommit(s, id, view, BrokerSet.Of(view.Replicas.Except(passed)))
             ? passed

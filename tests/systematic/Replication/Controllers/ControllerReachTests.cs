@@ -111,6 +111,55 @@ public class ControllerReachTests
         Assert.Equal((Three, 2), (State.Leader, State.Isr.Count));
     }
 
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "CTRL-DISK-4")]
+    public void An_unreachable_leader_is_replaced_once_a_full_follower_has_room_again(bool answersProbes)
+    {
+        _cluster = WithTopic(minInSync: 2, secondDisk: FolderState.Full);
+        BrokerId[] answering = answersProbes ? [One, Two, Three] : [One, Two];
+        LoseFollowers(complaining: [One, Two]);
+        Rounds(10, answering);
+        Assert.Equal(Three, State.Leader);
+
+        _cluster.Nodes[Two].Folder = FolderState.Working;
+        Rounds(10, answering);
+
+        Assert.Equal(One, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-4")]
+    public void A_leader_whose_disk_is_full_hands_over_to_a_follower_that_is_not_silent()
+    {
+        _cluster = WithTopic(minInSync: 1);
+        Rounds(3, Three);
+
+        // The broker restarts so quickly that it stays the leader, until it reports its disk.
+        var controller = _cluster.Active;
+        controller.IsPaused = true;
+        _cluster.Kill(Three);
+        _cluster.Nodes[Three].Folder = FolderState.Full;
+        _cluster.Start(Three);
+        _cluster.Run(retry: false);
+        controller.IsPaused = false;
+        _cluster.Run();
+
+        Assert.Equal(One, State.Leader);
+        Assert.Empty(_cluster.Nodes[Two].Led);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-4")]
+    public void A_silent_replica_is_elected_if_the_others_could_commit_only_with_a_full_replica()
+    {
+        BrokerId four = new(4), five = new(5);
+        _cluster = WithTopic(minInSync: 2, replicas: [3, 4, 2, 5], brokers: 5, secondDisk: FolderState.Full);
+        Assert.True(_cluster.WriteIsr(Operator.T0, [Three], [four, five]));
+        _cluster.Run();
+        Rounds(3, Two, Three, five);
+
+        _cluster.Lose(3);
+
+        Assert.Equal(four, State.Leader);
+    }
+
     [Fact, Trait("Rule", "CTRL-REACH-5")]
     public void A_leader_that_its_followers_do_not_reach_is_replaced_from_the_ELR()
     {
