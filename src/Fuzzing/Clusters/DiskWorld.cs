@@ -21,7 +21,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         new("all brokers restart", w => w.Restart(w.Replicas, damages: false)),
         new("a broker dies", w => w.Kill(w.Dice.AnyIn(w.Replicas))),
         new("disks lose records", w => w.Restart(w.Dice.OneIn(2) ? w.Replicas : w.Dice.SomeOf(w.Replicas), true)),
-        new("a disk fills up or fails", w => w.HurtFolder(w.Dice.AnyIn(w.Replicas))),
+        new("a disk fills up or fails", w => w.FillOrFailFolder(w.Dice.AnyIn(w.Replicas))),
         new("full disks get room", w => w.FreeDisks()),
         new("ZooKeeper is backed up", w => w._backup = w.Stored),
         new("!ZooKeeper is restored", w => w.Restore(), w => w._backup is not null),
@@ -34,7 +34,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
     private ImmutableDictionary<BrokerId, FolderState> _folders = [], _reported = [];
 
     private PartitionState? _backup;
-    private bool _acceptsLoss, _isOutdated;
+    private bool _acceptsLoss, _hasShownRestore;
     private long _lastCall;
 
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
@@ -108,7 +108,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
     }
 
     /// <summary>A broker starts again when one of its log directories fills up or fails.</summary>
-    private void HurtFolder(BrokerId id)
+    private void FillOrFailFolder(BrokerId id)
     {
         Boot(id, Dice.AnyOf(FolderState.Full, FolderState.Full, FolderState.Offline), reportsLoss: false);
         Settle();
@@ -125,8 +125,9 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         Register(id, new([]) { Lost = new(reportsLoss ? [Partition] : []) });
     }
 
-    /// <summary>The brokers report a restore as a loss if the operator marks their directories. Otherwise only a later
-    /// epoch reveals it, and a new controller may raise the restored one twice by itself.</summary>
+    /// <summary>If the operator marks the log directories, the brokers report the restore as a loss. Otherwise only a
+    /// replica's later leader epoch reveals it. A new controller may raise the restored epoch by two before it hears of
+    /// that, so the operator here always marks a restore that goes back no further.</summary>
     private void Restore()
     {
         var isMarked = Dice.OneIn(2) || _logs.Values.All(log => log.KnownEpoch.Value <= _backup!.LeaderEpoch.Value + 2);
@@ -158,7 +159,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         if (folder == FolderState.Offline) return answer with { Error = ErrorCode.KafkaStorageError };
         if (state.LeaderEpoch < _logs[id].KnownEpoch)
         {
-            _isOutdated |= Stored!.LeaderEpoch < _logs[id].KnownEpoch && !HasNoCandidate(Stored);
+            _hasShownRestore |= Stored!.LeaderEpoch < _logs[id].KnownEpoch && !HasNoCandidate(Stored);
             return answer with { Error = ErrorCode.StaleControllerEpoch, Extent = _logs[id].Extent };
         }
         Change(id, log => (state.Leader == id ? log.AsComplete() : log) with { KnownEpoch = state.LeaderEpoch });
@@ -167,13 +168,13 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         return state.Isr.IsEmpty ? answer with { Extent = _logs[id].Extent } : answer;
     }
 
-    protected override void Check(Input input, ControllerStep step) => Reach(NoticesRestore, _isOutdated);
+    protected override void Check(Input input, ControllerStep step) => Reach(NoticesRestore, _hasShownRestore);
 
     protected override void CheckStored(PartitionState? before, PartitionState after)
     {
-        Require("CTRL-DISK-3", "once a replica knows a later epoch than ZooKeeper, the stored ISR counts for nothing",
-            !_isOutdated || HasNoCandidate(after));
-        _isOutdated = false;
+        Require("CTRL-DISK-3", "once a replica reports a later epoch than ZooKeeper's, the ISR and ELR are emptied",
+            !_hasShownRestore || HasNoCandidate(after));
+        _hasShownRestore = false;
         if (before is null || after.Leader == BrokerId.None) return;
         if (before.Leader == after.Leader)
             Require("CTRL-DISK-4", "a follower with a working disk stays in the ISR",
@@ -193,7 +194,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         var state = Stored!;
         Require("CTRL-DISK-3", "the stored epoch catches up with the one that the replicas know",
             Usable.All(id => _logs[id].KnownEpoch <= state.LeaderEpoch), () => $"{state}");
-        Require("CTRL-DISK-4", "a member of the ISR that can serve leads, and one with room if there is one",
+        Require("CTRL-DISK-4", "a live ISR member leads, and a full replica is in the ISR only if it is alone",
             state.Leader == BrokerId.None ? !state.Isr.Any(Usable.Contains) : Usable.Contains(state.Leader)
                 && (state.Isr.IsSubsetOf(WithRoom) || state.Isr.Equals(BrokerSet.Of([state.Leader]))),
             () => $"{state}, although {Usable} can serve and {WithRoom} have room");

@@ -18,17 +18,18 @@ internal sealed partial class ProbeWorld
     private BrokerSet _offline = [];
 
     /// <summary>The leaders that each broker has last said it can't fetch from.</summary>
-    private ImmutableDictionary<BrokerId, BrokerSet> _named = [];
+    private ImmutableDictionary<BrokerId, BrokerSet> _reports = [];
 
     /// <summary>How many requests in a row each broker has left unanswered.</summary>
     private ImmutableDictionary<BrokerId, int> _failures = [];
 
-    /// <summary>The brokers that missed the last round. Each has the rounds in a row that it missed while some other
-    /// broker answered, and those in which the fault was clearly its own.</summary>
+    /// <summary>For each broker that missed the last round, how many it has missed in a row: while another broker
+    /// answered probes (Witnessed), and while the controller also reached half of the cluster and another broker had
+    /// no fault (Clear). The controller may act on the first count, and must act on the second.</summary>
     private ImmutableDictionary<BrokerId, (int Witnessed, int Clear)> _missed = [];
 
-    /// <summary>The rounds in a row for which the leader's followers have reported it, and the controller has reached
-    /// less than half of the cluster.</summary>
+    /// <summary>For how many rounds in a row the followers have reported their leader, and for how many the controller
+    /// has reached less than half of the cluster.</summary>
     private int _desertedRounds, _lonelyRounds;
 
     /// <summary>Whether this broker has resigned for lack of answers, nobody took over, and nobody has answered since.
@@ -41,14 +42,14 @@ internal sealed partial class ProbeWorld
 
     private bool IsSilent(BrokerId id) => _missed.GetValueOrDefault(id).Clear >= Patience;
 
-    private bool Names(BrokerId follower, BrokerId leader) =>
-        follower != leader && _named.GetValueOrDefault(follower, []).Contains(leader);
+    private bool Reports(BrokerId follower, BrokerId leader) =>
+        follower != leader && _reports.GetValueOrDefault(follower, []).Contains(leader);
 
-    private bool IsReachedByAll(BrokerId id) => !_missed.ContainsKey(id) && !Replicas.Any(other => Names(other, id));
+    private bool IsReachedByAll(BrokerId id) => !_missed.ContainsKey(id) && !Replicas.Any(other => Reports(other, id));
 
     private bool LosesRequests(BrokerId id) => _failures.GetValueOrDefault(id) >= 2;
 
-    private bool Works(BrokerId id) => _heard.Contains(id) && !LosesRequests(id) && !_named[id].Contains(id);
+    private bool Works(BrokerId id) => _heard.Contains(id) && !LosesRequests(id) && !_reports[id].Contains(id);
 
     protected override void Check(Input input, ControllerStep step)
     {
@@ -65,15 +66,15 @@ internal sealed partial class ProbeWorld
         }
         if (step.Resigns)
         {
-            (_heard, _refusing, _dead, _offline, _named, _failures, _missed) = ([], [], [], [], [], [], []);
+            (_heard, _refusing, _dead, _offline, _reports, _failures, _missed) = ([], [], [], [], [], [], []);
             (_desertedRounds, _lonelyRounds, _helplessRounds) = (0, 0, default);
         }
         if (step.Activates) Give(new ProbingStarted());
     }
 
-    private void NoteAnswer(BrokerId id, BrokerSet named)
+    private void NoteAnswer(BrokerId id, BrokerSet unreached)
     {
-        _named = _named.SetItem(id, named);
+        _reports = _reports.SetItem(id, unreached);
         if (id == Me) return;
         (_heard, _dead, _refusing, _hasNoRival) = (_heard.Add(id), _dead.Union(_refusing.Remove(id)), [], false);
         _resignedFor = _resignedFor.Remove(id);
@@ -85,7 +86,7 @@ internal sealed partial class ProbeWorld
         var isLonely = 2 * (_heard.Count + 1) < Brokers.Count && !(_hasNoRival && _dead.Equals(_others));
         _lonelyRounds = isLonely ? _lonelyRounds + 1 : 0;
         CheckResignation(resigns);
-        _named = _named.RemoveRange(_others.Except(_heard));
+        _reports = _reports.RemoveRange(_others.Except(_heard));
         _desertedRounds = !isLonely && IsDeserted(Stored!) ? _desertedRounds + 1 : 0;
         _missed = _others.Where(id => !Works(id)).ToImmutableDictionary(id => id, id =>
             (_heard.Remove(id).IsEmpty ? 0 : _missed.GetValueOrDefault(id).Witnessed + 1,
@@ -97,7 +98,7 @@ internal sealed partial class ProbeWorld
     /// </summary>
     private bool IsDeserted(PartitionState state)
     {
-        BrokerSet reporting = [.. Replicas.Where(id => Names(id, state.Leader))];
+        BrokerSet reporting = [.. Replicas.Where(id => Reports(id, state.Leader))];
         var stillInSync = _desertedRounds > 0 ? state.Isr.Except(reporting) : state.Isr;
         return CanTakeOver(state, reporting) && (stillInSync.Count < MinInSync
             || (state.Leader == Me && reporting.Count > 1 && state.Isr.Remove(Me).IsSubsetOf(reporting)));

@@ -3,7 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Nobody loses a role without enough evidence, and nobody keeps one against it.</summary>
+/// <summary>Checks that a leader, an ISR member or the controller is replaced when the probes justify it, and not
+/// before.</summary>
 internal sealed partial class ProbeWorld
 {
     private const int HelplessPatience = 5;
@@ -11,14 +12,16 @@ internal sealed partial class ProbeWorld
     /// <summary>Whether a request for the preferred replica is under way that the controller may grant.</summary>
     private bool _mayPrefer;
 
-    /// <summary>The rounds in a row in which another controller might have done better, and in which this controller
-    /// had to conclude that.</summary>
+    /// <summary>For how many rounds in a row the controller has been allowed to resign under CTRL-REACH-8, and for how
+    /// many it has been obliged to.</summary>
     private (int Possible, int Certain) _helplessRounds;
 
     /// <summary>The brokers whose lasting faults have made this controller resign. It is listed for its own links.
     /// </summary>
     private BrokerSet _resignedFor = [];
 
+    /// <summary>Whether it has ever resigned under CTRL-REACH-8. From then on, no check requires it to do so again.
+    /// </summary>
     private bool _wasHelpless;
 
     protected override void CheckStored(PartitionState? before, PartitionState after)
@@ -28,13 +31,13 @@ internal sealed partial class ProbeWorld
         var isPassedOver = (MayBeSilent(old) || isDeserted) && !IsSilent(after.Leader)
             && CanTakeOver(before, Replicas.Where(id => !IsSilent(id)));
         var hasFailed = old == BrokerId.None || Unusable.Contains(old) || isPassedOver;
-        Require("CTRL-REACH-4", "a leader is replaced only if it is dead, for a preferred replica that is reachable, "
-            + "or after three rounds in which it wasn't, if the others can commit without it",
+        Require("CTRL-REACH-4", "a leader is replaced only if it is dead, if a reachable preferred replica takes "
+            + "over, or if it was unreachable for three rounds and the others can commit without it",
             after.Leader == old || hasFailed || (_mayPrefer && after.Leader == Replicas[0]));
 
         var rest = before.Isr.Except(Unusable);
         BrokerSet stranded =
-            [.. rest.Remove(after.Leader).Where(id => Names(id, old) && Names(id, after.Leader))];
+            [.. rest.Remove(after.Leader).Where(id => Reports(id, old) && Reports(id, after.Leader))];
         Require("CTRL-REACH-2", "a replica leaves the ISR only if it is dead, or unreachable when the leader changes",
             rest.Except(after.Isr).All(id => after.Leader != old
                 && (MayBeSilent(id) || stranded.Contains(id) || (id == old && isDeserted))));
@@ -50,7 +53,7 @@ internal sealed partial class ProbeWorld
     {
         // The followers' reports count at the end of each round.
         var (leader, isDeserted) = (Stored!.Leader, _desertedRounds >= Patience && _heard.IsEmpty);
-        Require("CTRL-REACH-2", "a broker whose refusal another broker has confirmed neither leads nor stays in sync",
+        Require("CTRL-REACH-2", "a replica that is offline or confirmed dead neither leads nor stays in the ISR",
             leader == BrokerId.None || !Stored.Isr.Any(Unusable.Contains));
         Require("CTRL-REACH-5", "a leader that was unreachable for three rounds is replaced, if the others can commit",
             !(IsSilent(leader) || isDeserted) || !CanTakeOver(Stored, Replicas.Where(id => !MayBeSilent(id))));
@@ -68,7 +71,7 @@ internal sealed partial class ProbeWorld
 
     private void CheckResignation(bool resigns)
     {
-        var (possible, certain) = (ReasonsToResign(MayBeSilent, mayGuess: true), ReasonsToResign(IsSilent));
+        var (possible, certain) = (ReasonsToResign(MayBeSilent, includesCandidates: true), ReasonsToResign(IsSilent));
         _helplessRounds = _lonelyRounds > 0 ? default
             : (possible.IsSubsetOf(_resignedFor) ? 0 : _helplessRounds.Possible + 1,
                 certain.IsEmpty || _wasHelpless ? 0 : _helplessRounds.Certain + 1);
@@ -88,15 +91,15 @@ internal sealed partial class ProbeWorld
     /// <summary>Returns the leaders that their followers reach but the controller doesn't, and the controller itself if
     /// its links to most brokers fail although some of those answer probes.</summary>
     /// <param name="isSilent">Whether a broker counts as silent.</param>
-    /// <param name="mayGuess">Whether any candidate counts as a leader while the partition has none.</param>
-    private BrokerSet ReasonsToResign(Func<BrokerId, bool> isSilent, bool mayGuess = false)
+    /// <param name="includesCandidates">Whether any candidate counts as a leader while the partition has none.</param>
+    private BrokerSet ReasonsToResign(Func<BrokerId, bool> isSilent, bool includesCandidates = false)
     {
         var state = Stored!;
-        var leaders = state.Leader == BrokerId.None && mayGuess ? state.Isr.Union(state.Elr) : [state.Leader];
+        var leaders = state.Leader == BrokerId.None && includesCandidates ? state.Isr.Union(state.Elr) : [state.Leader];
         BrokerSet needed = [.. leaders.Where(leader => isSilent(leader) && !_heard.Contains(leader)
-            && Replicas.Any(id => _heard.Contains(id) && !Names(id, leader)))];
+            && Replicas.Any(id => _heard.Contains(id) && !Reports(id, leader)))];
         var working = _heard.Count(id => !LosesRequests(id)
-            && !(state.Leader == Me && Names(id, Me)) && !(state.Leader == id && Names(Me, id)));
+            && !(state.Leader == Me && Reports(id, Me)) && !(state.Leader == id && Reports(Me, id)));
         return working < _heard.Count && 2 * (working + 1) < Brokers.Count ? needed.Add(Me) : needed;
     }
 }

@@ -21,7 +21,7 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
         new("a probe round passes", w => w.RunRounds(1)),
         new("several rounds pass", w => w.RunRounds(2 + w.Dice.Below(8))),
         new("the leader changes the ISR", w => w.UpdateIsr(), w => w.Stored?.Leader.Value > 0),
-        new("the preferred replica is wanted", w => w.WantPreferred()),
+        new("the preferred replica is wanted", w => w.RequestPreferredElection()),
         new("brokers fail or recover", w => w.ChangeHealth()),
         new("links fail or recover", w => w.ChangeLinks()),
         new("!everything recovers", w => (w._health, w._cut) = ([], [])),
@@ -31,8 +31,7 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
     private ImmutableDictionary<BrokerId, Health> _health = [];
     private ImmutableHashSet<(BrokerId Follower, BrokerId Leader)> _cut = [];
 
-    /// <summary>The replica whose log directory is offline, if any.</summary>
-    private BrokerId _withoutDisk;
+    private BrokerId _offlineReplica;
 
     /// <summary>A broker that loses requests answers probes, which are small. One that is stalled says in its answers
     /// that its connection to ZooKeeper hangs.</summary>
@@ -50,7 +49,7 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
         _others = [.. Enumerable.Range(2, Dice.AnyOf(1, 2, 2, 3, 3, 4)).Select(id => new BrokerId(id))];
         Note(() => $"broker {Me} is the controller of the brokers {_others}");
         CreateTopic([.. Shuffled(Brokers).Take(Dice.AnyOf(2, 3, 3, 4, 5))], Dice.AnyOf(1, 2, 2, 3));
-        _withoutDisk = Dice.OneIn(4) ? Dice.AnyIn(Replicas) : BrokerId.None;
+        _offlineReplica = Dice.OneIn(4) ? Dice.AnyIn(Replicas) : BrokerId.None;
         foreach (var id in Brokers) Register(id, new([]));
         Connect();
         Settle();
@@ -90,13 +89,13 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
     private void UpdateIsr()
     {
         var (leader, flaps) = (Stored!.Leader, Dice.OneIn(4));
-        var running = Replicas.Except(_dead.Add(_withoutDisk)).ToList();
+        var running = Replicas.Except(_dead.Add(_offlineReplica)).ToList();
         if (HealthOf(leader) is Health.Refusing or Health.Stalled || !running.Contains(leader)) return;
         ChangeIsr([leader, .. running.Where(id => flaps || !_cut.Contains((id, leader)))]);
         Settle();
     }
 
-    private void WantPreferred()
+    private void RequestPreferredElection()
     {
         var isOperator = Dice.OneIn(2);
         var mustLead = Stored!.Isr.Contains(Replicas[0]) && !Unusable.Contains(Replicas[0])
@@ -147,7 +146,7 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
     private Input Respond(Send send) => HealthOf(send.To) is not (Health.Good or Health.Stalled)
         ? new Unanswered(send.To, send.Request.BrokerEpoch)
         : new Answered(send.To, send.Request.BrokerEpoch, ErrorCode.None,
-            send.To == _withoutDisk && send.Request is LeaderAndIsr
+            send.To == _offlineReplica && send.Request is LeaderAndIsr
                 ? [new(Partition, ErrorCode.KafkaStorageError) { Folder = FolderState.Offline }] : []);
 
     /// <summary>The controller has resigned. It wins the next election, or the one after a rival's term.</summary>
@@ -163,14 +162,14 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
                 .Put(MetadataKey.ControllerEpoch, new ControllerEpochZnode(epoch));
             RunEnsemble();
             _hasNoRival = false;
-            OutliveRival(rival);
+            RemoveRival(rival);
         }
         Give(new AlarmFired(new StandAgain()));
         RunEnsemble();
         Require("CTRL-REACH-3", "a controller that has given way stands again", !Node.Connections.IsEmpty);
     }
 
-    private void OutliveRival(BrokerId rival)
+    private void RemoveRival(BrokerId rival)
     {
         var (hasAnswered, seat) = (Dice.OneIn(2), Ensemble[MetadataKey.Controller]);
         if (hasAnswered) Give(new ProbeAnswered(rival, BrokerEpoch.Unknown, []));

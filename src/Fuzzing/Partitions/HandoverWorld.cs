@@ -29,11 +29,14 @@ internal sealed class HandoverWorld(OrderGate gate) : RandomWorld<HandoverWorld>
     private ImmutableArray<ArrivedOrder> _obeyed = [];
     private ImmutableDictionary<PartitionId, TopicUuid> _topics = [];
 
-    /// <summary>The broker's replicas, with the true ids of their topics, and whether it was told them.</summary>
+    /// <summary>The broker's replicas, each with its topic id and whether LeaderAndIsr carried that id.</summary>
     private ImmutableDictionary<PartitionId, (TopicUuid Id, bool IsTold)> _held = [];
 
     private int _epoch, _correlation, _created;
-    private bool _isKafka, _sendsIds, _isIntroduced;
+    private bool _isKafka, _sendsIds;
+
+    /// <summary>Whether the broker has obeyed this controller's first UpdateMetadata since it registered.</summary>
+    private bool _isIntroduced;
 
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
@@ -83,7 +86,7 @@ internal sealed class HandoverWorld(OrderGate gate) : RandomWorld<HandoverWorld>
         var canRead = !Dice.OneIn(8);
         var effects = Give(order, canRead);
         if (effects.OfType<CarryOut>().FirstOrDefault() is { } obeyed) Obey(obeyed, isFull, effects);
-        else Require("CTRL-MIX-11", "a broker that knows both epochs obeys", !canRead || _known != _registered);
+        else Require("CTRL-MIX-11", "a request with current epochs is obeyed", !canRead || _known != _registered);
         Require("CTRL-MIX-12", "a broker refuses Kafka's latest controller only in a way that makes it retry",
             !_isKafka || effects is [.., HangUp or Respond { Error: ErrorCode.None }]);
         Require("CTRL-LIVE-3", "our controllers get a response", _isKafka || effects is [.., Respond]);
@@ -123,7 +126,7 @@ internal sealed class HandoverWorld(OrderGate gate) : RandomWorld<HandoverWorld>
     {
         var request = obeyed.Order.Request;
         (_obeyed, _isIntroduced) = (_obeyed.Add(obeyed.Order), true);
-        Require("CTRL-MIX-13", "unlisted topics are forgotten exactly if all are listed", obeyed.IsComplete == isFull);
+        Require("CTRL-MIX-13", "only a full UpdateMetadata replaces the metadata cache", obeyed.IsComplete == isFull);
         Require("CTRL-ID-3", "a broker stops by itself only replicas that it has, and whose topic is gone",
             obeyed.Orphans.All(id => _held.ContainsKey(id) && _held[id].Id != _topics.GetValueOrDefault(id)));
         Reach(StopsOrphan, !obeyed.Orphans.IsEmpty);

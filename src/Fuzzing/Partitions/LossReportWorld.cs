@@ -83,7 +83,7 @@ internal sealed class LossReportWorld(Rules rules, Replica replica)
             sent = sent with { Elr = added.Elrs[0].Elr };
         Require("CTRL-MIX-14", "a command waits for ZooKeeper only if it makes a leader whose ISR isn't full",
             read is null || (leader == Me && sent.Isr.Count < Replicas.Length));
-        Require("CTRL-MIX-14", "a leader knows who else may be elected in its epoch, and invents nobody",
+        Require("CTRL-MIX-14", "a leader gets the stored ELR of its leader epoch, and no other",
             leader != Me || sent.Elr.Equals(stored.LeaderEpoch == epoch ? elr.Except(sent.Isr) : []));
         Reach(LearnsElr, !sent.Elr.IsEmpty);
 

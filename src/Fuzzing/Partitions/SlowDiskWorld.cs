@@ -48,7 +48,7 @@ internal sealed class SlowDiskWorld(Parking parking, Withdrawal withdrawal)
             var before = TimeoutMs;
             Stall(callMs);
             Note(() => $"a call of {callMs} ms stalls after {before} ms, and the next one would after {TimeoutMs} ms");
-            Require("LIMIT-DISK-5", "a stall holds up the other disks for about a minute at most, and twice the last",
+            Require("LIMIT-DISK-5", "a stall at most doubles the timeout, up to about a minute, and only for its disk",
                 TimeoutMs <= Math.Min(2 * before, MinuteMs * 1.1)
                 && parking.PatienceMs(_parked, Healthy, _nowMs) == ShortestMs);
         }
@@ -105,7 +105,7 @@ internal sealed class SlowDiskWorld(Parking parking, Withdrawal withdrawal)
     {
         var (hadSession, before) = (_hasSession, (_epoch, _roleEpoch, _isOpen));
         Give(new DisksChecked(isOverdue, hasPeers));
-        Require("CTRL-REG-9", "a broker stays away exactly while its disk hangs, but never leaves as the only broker",
+        Require("CTRL-REG-9", "a broker has no session exactly while its disk hangs, unless it is the only broker",
             _hasSession == (!isOverdue || (hadSession && !hasPeers)));
         Require("CTRL-REG-9", "a broker that stays keeps serving",
             !_hasSession || before == (_epoch, _roleEpoch, _isOpen));

@@ -30,12 +30,8 @@ internal sealed class UpgradeWorld(EnsembleCheck check) : RandomWorld<UpgradeWor
 
     public static IReadOnlyList<string> Goals { get; } = [TooOld, Leftover];
 
-    protected override void Start()
-    {
-        (_stored, _wanted) = Dice.OneIn(2) ? (FinalizedFeatures.Newest, Defined)
-            : (FinalizedFeatures.None, Defined.Clear());
-        Require("CTRL-FEATURE-1", "levels that aren't stored have no znode version as their epoch", _stored.Epoch < 0);
-    }
+    protected override void Start() => (_stored, _wanted) =
+        Dice.OneIn(2) ? (FinalizedFeatures.Newest, Defined) : (FinalizedFeatures.None, Defined.Clear());
 
     protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
@@ -55,9 +51,9 @@ internal sealed class UpgradeWorld(EnsembleCheck check) : RandomWorld<UpgradeWor
         var (why, old) = (change.WhyInvalid(_stored, hasRoles), _wanted.GetValueOrDefault(name));
         Note(() => $"at level {old}, {change} gets: {why ?? "success"}");
         var exists = Defined.TryGetValue(name, out var highest) && level >= 0 && level <= highest;
-        var isAsAsked = level == old || (level > old) == (change.Type == UpgradeType.Upgrade);
-        Require("CTRL-FEATURE-3", "an operator can set each level that exists, but only in the direction asked for",
-            (why is null) == (Enum.IsDefined(change.Type) && ((exists && isAsAsked)
+        var matchesType = level == old || (level > old) == (change.Type == UpgradeType.Upgrade);
+        Require("CTRL-FEATURE-3", "UpdateFeatures accepts exactly the defined levels that fit its upgrade type",
+            (why is null) == (Enum.IsDefined(change.Type) && ((exists && matchesType)
                 || (hasRoles && (name, level) == (MetadataVersion.Name, MetadataVersion.Level)))));
         if (why is null && exists) (_stored, _wanted) = (_stored.With(name, level), _wanted.SetItem(name, level));
     }

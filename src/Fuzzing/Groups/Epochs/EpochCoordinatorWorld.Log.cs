@@ -46,7 +46,7 @@ internal sealed partial class EpochCoordinatorWorld
             Require("GROUP-CONSUMER-11", "a consumer group has one write at a time",
                 !isOfConsumers || _writes.All(write => write.Group is null));
             CheckOrder(records);
-            if (step.Before.IsSaved && step.Input is ConsumerHeartbeatReceived { Epoch: > 0 }) CheckNews(records);
+            if (step.Before.IsSaved && step.Input is ConsumerHeartbeatReceived { Epoch: > 0 }) CheckNoRepeats(records);
             _mustRetry &= !isOfConsumers;
             _writes = _writes.Add(new(number, records, step.Request, isOfConsumers ? Copy() : null));
         }
@@ -67,7 +67,7 @@ internal sealed partial class EpochCoordinatorWorld
     }
 
     /// <summary>Otherwise, each heartbeat of a large group could make the log grow.</summary>
-    private void CheckNews(ImmutableArray<GroupRecord> records)
+    private void CheckNoRepeats(ImmutableArray<GroupRecord> records)
     {
         Require("GROUP-CONSUMER-11", "a heartbeat writes no member and no target that the log already has",
             !Contents(records).Intersect(Contents(LiveRecords)).Any());
