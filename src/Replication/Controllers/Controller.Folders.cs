@@ -22,7 +22,7 @@ public partial class Controller
     {
         if (view.Full.IsEmpty || view.State is not { } state) return view.Offline;
         var usable = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted).Except(view.Offline)
-            .Except(view.Suspects);
+            .Except(view.Suspects).Except(s.ShuttingDown);
         if (state.Isr.Except(view.Full).Any(usable.Contains)) return view.Offline.Union(view.Full);
         return usable.Contains(state.Leader) ? view.Offline.Union(view.Full.Remove(state.Leader)) : view.Offline;
     }

@@ -131,6 +131,21 @@ public partial class ControllerTests
         Assert.Equal((Three, epoch.Next), (cluster.StateOf("t")!.Leader, cluster.StateOf("t")!.LeaderEpoch));
     }
 
+    [Fact, Trait("Rule", "CTRL-DISK-4")]
+    public void A_full_replica_in_the_ISR_takes_over_from_a_leader_that_is_shutting_down()
+    {
+        var cluster = Started();
+        cluster.Nodes[Three].Folder = FolderState.Full;
+        cluster.Create(SmallCluster.Topic("t", NoSettings, 2, 3));
+        cluster.Run();
+        Assert.True(cluster.WriteIsr(Operator.T0, [Two, Three], []));
+
+        cluster.Take(cluster.Active, true, new ControlledShutdown(new(50), Two, cluster.Nodes[Two].Registration.Epoch));
+        cluster.Run();
+
+        Assert.Equal(Three, cluster.StateOf("t")!.Leader);
+    }
+
     private static SmallCluster WithoutIntactReplica(string second, string? third)
     {
         var cluster = Started();
