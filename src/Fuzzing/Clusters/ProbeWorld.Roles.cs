@@ -20,8 +20,7 @@ internal sealed partial class ProbeWorld
     /// </summary>
     private BrokerSet _resignedFor = [];
 
-    /// <summary>Whether it has ever resigned under CTRL-REACH-8. From then on, no check requires it to do so again.
-    /// </summary>
+    /// <summary>Whether it has resigned under CTRL-REACH-8. Until all faults end, it needn't do so again.</summary>
     private bool _wasHelpless;
 
     protected override void CheckStored(PartitionState? before, PartitionState after)

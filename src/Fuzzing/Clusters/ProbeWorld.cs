@@ -24,7 +24,7 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
         new("the preferred replica is wanted", w => w.RequestPreferredElection()),
         new("brokers fail or recover", w => w.ChangeHealth()),
         new("links fail or recover", w => w.ChangeLinks()),
-        new("!everything recovers", w => (w._health, w._cut) = ([], [])),
+        new("!everything recovers", w => w.Recover()),
     ];
 
     private BrokerSet _others = [];
@@ -107,6 +107,19 @@ internal sealed partial class ProbeWorld(Rules rules) : OnePartitionWorld<ProbeW
             !mustLead || Stored.Leader == Replicas[0]);
         _mayPrefer = false;
         Settle();
+    }
+
+    private void Recover()
+    {
+        Note(() => "all brokers and links work again");
+        (_health, _cut) = ([], []);
+        RunRounds(Patience);
+        var recovered = (Stored, Ensemble.Store.ControllerEpoch());
+        RunRounds(Patience + HelplessPatience);
+        Require("CTRL-LIVE-2", "three rounds after the faults end, the partition has a leader, and all roles stay",
+            (Stored, Ensemble.Store.ControllerEpoch()) == recovered
+            && (Stored!.Leader != BrokerId.None || Stored.Isr.Union(Stored.Elr).Remove(_offlineReplica).IsEmpty));
+        _wasHelpless = false;
     }
 
     private void RunRounds(int rounds)

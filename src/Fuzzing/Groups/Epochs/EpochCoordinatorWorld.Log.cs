@@ -48,7 +48,9 @@ internal sealed partial class EpochCoordinatorWorld
             CheckOrder(records);
             if (step.Before.IsSaved && step.Input is ConsumerHeartbeatReceived { Epoch: > 0 }) CheckNoRepeats(records);
             _mustRetry &= !isOfConsumers;
-            _writes = _writes.Add(new(number, records, step.Request, isOfConsumers ? Copy() : null));
+            // A static member's JoinGroup is written again if an earlier write has overtaken it.
+            var cause = step.Request ?? (records is [.., GenerationRecord] ? ended?.Request as JoinRequested : null);
+            _writes = _writes.Add(new(number, records, cause, isOfConsumers ? Copy() : null));
         }
         Require("GROUP-CONSUMER-11", "each change of a consumer group is written without further traffic",
             Consumers is null || !IsSaved || _committedChanges == _changes);
