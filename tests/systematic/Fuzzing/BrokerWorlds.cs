@@ -17,7 +17,7 @@ public class BrokerWorldTests
     [InlineData("spec-handover", typeof(TrustsKafkasFirstMetadata), "CTRL-MIX-13")]
     [InlineData("spec-upgrade", typeof(TrustsOnlyTheStamp), "CTRL-REG-6")]
     [InlineData("spec-slow-disk", typeof(NeverRaisesTimeout), "LIMIT-DISK-5")]
-    public void A_property_notices_a_wrong_rule(string name, Type wrong, string rule) => Assert.Equal(rule,
+    public void Random_runs_find_a_planted_broker_bug(string name, Type wrong, string rule) => Assert.Equal(rule,
         PartitionChecks.All.Single(world => world.Name == name)
             .Unguarded(new(Rules.Correct.With(wrong), [])).Simulate(seed: 1, runs: 100).Found?.Broken.Invariant);
 

@@ -21,7 +21,7 @@ public class EnsembleChecksTests
     [Theory]
     [InlineData(typeof(BacksOffForEver), "ZAB-INV-27"), InlineData(typeof(CountsEveryDropout), "ZAB-INV-27")]
     [InlineData(typeof(NeverCatchesUp), "ZAB-TIME-4"), InlineData(typeof(AlwaysCatchesUp), "ZAB-INV-25")]
-    public void A_property_notices_a_wrong_backoff_dropout_or_catch_up(Type wrong, string rule) => Assert.Equal(rule,
+    public void Random_runs_find_a_planted_bug_in_ZAB_leader_election(Type wrong, string rule) => Assert.Equal(rule,
         EnsembleChecks.All.Single(world => world.Name == "spec-zab-server")
             .Unguarded(new(Rules.Correct.With(wrong), [])).Simulate(seed: 1, runs: 1000).Found?.Broken.Invariant);
 

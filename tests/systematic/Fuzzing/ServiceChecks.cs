@@ -28,7 +28,7 @@ public class ServiceChecksTests
 
     [Theory]
     [InlineData(typeof(IgnoresSlowLinks), "COORD-INV-27"), InlineData(typeof(RenewsOnSlowLinks), "COORD-TIME-2")]
-    public void A_property_notices_a_wrong_session_timeout_on_a_slow_link(Type wrong, string rule) => Assert.Equal(rule,
+    public void Random_runs_find_a_planted_bug_in_session_expiry(Type wrong, string rule) => Assert.Equal(rule,
         Service.Unguarded(new(Rules.Correct.With(wrong), [])).Simulate(seed: 1, runs: 300).Found?.Broken.Invariant);
 
     private sealed class IgnoresSlowLinks(Settings settings) : Server(settings)
