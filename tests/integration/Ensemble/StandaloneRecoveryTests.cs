@@ -7,7 +7,7 @@ namespace Reference.Integration.Ensemble;
 [Trait("Rule", "ZAB-DISK-11")]
 public sealed class StandaloneRecoveryTests : IDisposable
 {
-    private const int Znodes = 250;
+    private const int Znodes = 250, MaxExtraZnodes = 20_000;
 
     private readonly TemporaryFolder _folder = new();
 
@@ -45,7 +45,7 @@ public sealed class StandaloneRecoveryTests : IDisposable
     [Fact]
     public async Task A_standalone_server_starts_without_a_log_file_that_its_snapshot_covers()
     {
-        await Write("old", 0, Znodes, "snapCount=20");
+        await Write("old", 0, Znodes, "snapCount=20", logFiles: 4);
         var logs = Files("old", "log.*").OrderBy(file => Convert.ToInt64(file.Split('.')[^1], 16)).ToList();
         Assert.True(logs.Count > 3);
         File.Delete(logs[1]);
@@ -85,11 +85,15 @@ public sealed class StandaloneRecoveryTests : IDisposable
         return await Write(folder, Znodes - 1, 1);
     }
 
-    private async Task<long> Write(string folder, int first, int count, string setting = "snapCount=100")
+    private async Task<long> Write(string folder, int first, int count, string setting = "snapCount=100",
+        int logFiles = 0)
     {
         await using var server = new ConfiguredServer(_folder.At(folder), setting);
         await using var client = await server.ConnectAsync();
         foreach (var n in Enumerable.Range(first, count)) await client.CreateAsync($"/n{n}", Blob.None);
+        // The next log file begins only once the last snapshot is written, which can take many transactions.
+        for (var n = 0; n < MaxExtraZnodes && Files(folder, "log.*").Length < logFiles; n++)
+            await client.CreateAsync($"/extra{n}", Blob.None);
         return (await client.GetDataAsync($"/n{first + count - 1}")).Stat.Czxid;
     }
 
