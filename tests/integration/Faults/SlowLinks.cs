@@ -57,7 +57,7 @@ public sealed class SlowLinks : IDisposable
 
         await client.CreateAsync("/large", Large);
 
-        Assert.Equal(0, _slow.ClosedAfterManyBytes);
+        Assert.Empty(_slow.ClosedAfterBytes);
     }
 
     [Theory, InlineData(2, LargeBytes), InlineData(500, 4000), Trait("Rule", "COORD-SESSION-7")]
@@ -122,11 +122,15 @@ public sealed class SlowLinks : IDisposable
         await _slow.Busy.Task;
         await admin.CreateTopicsAsync(Topic("new"));
 
-        Assert.Equal((ErrorCode.None, 0), ((await sending).Error, _slow.ClosedAfterManyBytes));
+        Assert.Equal(ErrorCode.None, (await sending).Error);
+        AssertNoResponseWasCut();
         using var far = new ClusterClient(_slow, SystemClock.Instance, [("127.0.0.1", leader.Port)], "far");
         var consumer = new Consumer(far, new());
         consumer.Assign("large", 0, 0);
-        while (await consumer.PollAsync() is []) Assert.Equal(0, _slow.ClosedAfterManyBytes);
+        while (await consumer.PollAsync() is []) AssertNoResponseWasCut();
+
+        // Once it has the whole record, the follower may close a long poll's connection to acknowledge its flush.
+        void AssertNoResponseWasCut() => Assert.DoesNotContain(_slow.ClosedAfterBytes, bytes => bytes < LargeBytes);
 
         static CreatableTopic Topic(string name) => new() { Name = name, Assignments = [new() { BrokerIds = [1, 2] }] };
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Reference.Hosting;
 
@@ -8,12 +9,11 @@ internal sealed class SlowNetwork : INetwork
 {
     private const int PieceBytes = 5000, BytesPerMs = 250, ManyBytes = 50_000;
 
-    private int _closedAfterManyBytes;
-
     /// <summary>Completes when a long message has begun to arrive.</summary>
     public TaskCompletionSource Busy { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public int ClosedAfterManyBytes => Volatile.Read(ref _closedAfterManyBytes);
+    /// <summary>How many bytes each closed connection had received, if it was more than a few.</summary>
+    public ConcurrentQueue<long> ClosedAfterBytes { get; } = new();
 
     /// <summary>If this is set, connections to the other listeners of this network are fast.</summary>
     public int? OnlySlowPort { get; init; }
@@ -72,7 +72,7 @@ internal sealed class SlowNetwork : INetwork
 
         private void NoteClosed()
         {
-            if (Interlocked.Read(ref _received) > ManyBytes) Interlocked.Increment(ref network._closedAfterManyBytes);
+            if (Interlocked.Read(ref _received) is > ManyBytes and var bytes) network.ClosedAfterBytes.Enqueue(bytes);
         }
     }
 }
