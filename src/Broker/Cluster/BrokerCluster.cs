@@ -211,8 +211,8 @@ public sealed partial class BrokerCluster : ICluster
             _ = connecting.ContinueWith(Discard, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
             cancellation.ThrowIfCancellationRequested();
-            throw new IOException(
-                $"broker {broker} at {address.Host}:{address.Port} can't be reached within {ConnectMs} ms");
+            throw new IOException(_closing.IsCancellationRequested ? "this broker is stopping"
+                : $"broker {broker} at {address.Host}:{address.Port} can't be reached within {ConnectMs} ms");
         }
         finally
         {

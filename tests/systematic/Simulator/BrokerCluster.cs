@@ -30,7 +30,7 @@ public class BrokerClusterTests
         var connecting = cluster.Connect(new(2), CancellationToken.None);
         await closing.CancelAsync();
 
-        Assert.Contains("can't be reached", (await Assert.ThrowsAsync<IOException>(() => connecting)).Message);
+        Assert.Equal("this broker is stopping", (await Assert.ThrowsAsync<IOException>(() => connecting)).Message);
     }
 
     /// <summary>A network in which nobody answers, and a clock that stands still.</summary>
