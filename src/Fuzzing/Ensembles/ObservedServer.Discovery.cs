@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Checks how long a new leader waits for its followers, and when it copies a follower's history.</summary>
 internal sealed partial class ObservedServer
 {
-    /// <summary>Whether a leader in its backoff lacks a peer's CEPOCH, for which it waits one vote's time.</summary>
+    /// <summary>Whether a leader in its backoff lacks a peer's CEPOCH, and so waits until ElectionSettles.</summary>
     private bool MissesPeer => _isBackingOff && Links.Values.Any(link => link.Turn == 0);
 
     /// <summary>Whether a leader knows the accepted epochs of a quorum, and delays its own without a reason.</summary>
