@@ -27,9 +27,9 @@ public partial class Controller
         return usable.Contains(state.Leader) ? view.Offline.Union(view.Full.Remove(state.Leader)) : view.Offline;
     }
 
-    /// <summary>Repeats LeaderAndIsr to the full followers of an unreachable leader, to learn whether they have room
-    /// again. They can't show that by rejoining the ISR, and the leader may stay for as long as they count as full.
-    /// </summary>
+    /// <summary>Repeats LeaderAndIsr to a partition's full replicas while one of its brokers is unreachable, to learn
+    /// whether they have room again. Otherwise a follower with room wouldn't help to replace an unreachable leader, and
+    /// a leader with room would hand over to a silent follower that joins the ISR.</summary>
     [Rule("CTRL-DISK-4")]
     private static ControllerState AskFullReplicasAgain(ControllerState s)
     {
@@ -38,10 +38,11 @@ public partial class Controller
         foreach (var (id, view) in s.Partitions)
         {
             if (view.Full.IsEmpty || view.IsWriting || view.State is not { Leader: var leader }) continue;
-            if (s.Topics[id.Topic].Deleting) continue;
-            if (!silent.Contains(leader) && !view.Replicas.Any(replica => Complains(s, replica, leader))) continue;
+            // A restarted leader must not be told to lead in its old epoch (CTRL-BROKER-4).
+            if (view.NeedsNewEpoch || s.Topics[id.Topic].Deleting) continue;
+            if (!view.Replicas.Any(replica => silent.Contains(replica) || Complains(s, replica, leader))) continue;
             var order = OrderOf(s, id, view, isNew: false);
-            foreach (var full in view.Full.Remove(leader).Except(s.ShuttingDown))
+            foreach (var full in view.Full.Except(s.ShuttingDown))
                 if (view.Replicas.Contains(full)) s = Post(s, full, outbox => outbox.WithOrder(order));
         }
         return s;

@@ -126,6 +126,22 @@ public class ControllerReachTests
         Assert.Equal(One, State.Leader);
     }
 
+    [Fact, Trait("Rule", "CTRL-DISK-4")]
+    public void A_leader_that_has_room_again_stays_when_a_silent_follower_joins_the_ISR()
+    {
+        _cluster = WithTopic(minInSync: 2, replicas: [2, 3], secondDisk: FolderState.Full);
+        _cluster.Lose(3);
+        _cluster.Start(Three);
+        _cluster.Run();
+        Assert.Equal(Two, State.Leader);
+
+        _cluster.Nodes[Two].Folder = FolderState.Working;
+        Rounds(3, Two);
+        _cluster.SetIsr(2, 3);
+
+        Assert.Equal((Two, 2), (State.Leader, State.Isr.Count));
+    }
+
     [Fact, Trait("Rule", "CTRL-REACH-4")]
     public void A_leader_whose_disk_is_full_hands_over_to_a_follower_that_is_not_silent()
     {
