@@ -33,8 +33,10 @@ internal sealed class ClusterFaultInjector(ClusterSimulation run)
     public bool IsDataMissing => _lostData.Count > 0;
 
     /// <summary>Whether at most one ensemble server and one broker have an active fault. A broker that has ended
-    /// because a call failed counts until it has restarted.</summary>
+    /// because a call failed counts until it has restarted. An ensemble server that has lost its disk counts until it
+    /// has its vote back, because it is part of no quorum before that.</summary>
     public bool IsSurvivable => _faulty.Union(run.Servers.Where(server => server is { IsBroker: true, Process: null }))
+        .Union(_lostData.Select(lost => lost.Server).Where(lost => lost.IsInEnsemble && !run.Ensemble.HasVote(lost.Id)))
         .CountBy(server => server.IsBroker).All(kind => kind.Value <= 1);
 
     /// <summary>Tells the fault injector that the cluster has recovered from all data losses. Between two calls, the

@@ -35,6 +35,9 @@ internal sealed class EnsembleMonitor(IEnumerable<int> voters, IEnumerable<int> 
     /// <summary>Those steps for which the model of failover has duties.</summary>
     public long StepsWithDuties { get; private set; }
 
+    /// <summary>Whether a server had its vote after its latest step.</summary>
+    public bool HasVote(int server) => _broadcast.Disks[new(server)].HasVote;
+
     /// <summary>Returns the observer for a server that starts. The connections of its last process are gone.</summary>
     /// <param name="took">Receives the name of each message or other input that ZAB takes.</param>
     /// <param name="listed">The voters in the server's config file, if they may differ from the first ones.</param>

@@ -25,6 +25,18 @@ public class SimulatedNodeTests
             SimulatorTests.Correct.Run(Plans.First(p => p.Mix!.HasOperator && $"{p.Mix.Nodes}" == nodes)).Findings);
 
     [Fact, Trait("Tier", "Full")]
+    public void Writes_may_pause_while_one_of_three_voters_is_frozen_and_another_has_lost_its_disk()
+    {
+        var plan = Plans.First(plan => !plan.HasTwoLogDirs
+            && plan.Mix is { Focus: FaultFocus.Calm, Nodes: RoleLayout.Combined, HasOperator: false }
+            && plan.Mix is { Fourth: FourthServerRole.None, HasFiveVoters: false });
+        Fault[] faults = [new(1000, 30_000, FaultKind.Pause, Machine: 1), new(2000, 100, FaultKind.EmptyDisk, 2)];
+
+        Assert.Empty(SimulatorTests.Correct.Run(plan with { Minutes = 1, Faults = [.. faults], Disasters = null })
+            .Findings);
+    }
+
+    [Fact, Trait("Tier", "Full")]
     public void A_simulation_of_secured_nodes_is_deterministic()
     {
         var plan = Plans.First(plan =>
