@@ -59,6 +59,8 @@ public sealed class PackageTests : CoyotePackageTestBase
         await Pack();
         CopyCases();
         _properties["Xunit3"] = $"{xunit3}";
+        // By default, VSTest kills its host 100 ms after the last test, perhaps before a ProcessExit handler has run.
+        _properties["VSTEST_TESTHOST_SHUTDOWN_TIMEOUT"] = "60000";
         var marked = Path.Combine(_folder, "Marked");
 
         var output = await Dotnet(marked, "test");
