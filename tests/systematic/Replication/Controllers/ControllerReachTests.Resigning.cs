@@ -7,7 +7,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public partial class ControllerReachTests
 {
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void A_controller_whose_connections_all_brokers_refuse_resigns_and_changes_no_partition()
+    public void A_controller_that_can_connect_to_no_broker_resigns_and_changes_no_leader_or_ISR()
     {
         var before = State;
         foreach (var broker in (BrokerId[])[Two, Three, Two]) Refuse(broker);
@@ -17,7 +17,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void A_controller_resigns_if_no_broker_answers_its_probes_for_three_rounds()
+    public void A_controller_resigns_if_no_broker_answers_three_heartbeats_in_a_row()
     {
         Rounds(2);
         Assert.Equal(One, _cluster.Active.Id);
@@ -40,7 +40,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void ProbingStarted_starts_a_round_only_at_the_active_controller()
+    public void Only_the_active_controller_starts_the_heartbeat_timer()
     {
         Give(One, new ProbingStarted());
         Give(Two, new ProbingStarted());
@@ -49,7 +49,7 @@ public partial class ControllerReachTests
     }
 
     [Theory, Trait("Rule", "CTRL-REACH-3"), InlineData(null), InlineData(0), InlineData(1000)]
-    public void A_host_that_never_probes_gets_only_public_alarms_and_keeps_its_controller(int? roundMs)
+    public void Without_heartbeats_a_controller_sets_no_internal_timer_and_never_resigns(int? roundMs)
     {
         _cluster = new(settings: settings => settings with { ProbeRoundMs = roundMs ?? settings.ProbeRoundMs });
         _cluster.StartAll();
@@ -63,7 +63,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-8")]
-    public void A_controller_resigns_after_eight_rounds_if_only_a_follower_reaches_an_irreplaceable_leader()
+    public void A_controller_resigns_if_an_irreplaceable_leader_misses_eight_heartbeats_but_serves_a_follower()
     {
         _cluster = WithTopic(minInSync: 3);
         Rounds(7, Two);
@@ -84,7 +84,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-8")]
-    public void A_controller_resigns_for_the_same_leader_again_only_after_that_has_answered()
+    public void A_reelected_controller_resigns_again_only_if_the_unreachable_leader_was_back_in_between()
     {
         _cluster = WithTopic(minInSync: 3);
         _cluster.Nodes[Two].IsPaused = _cluster.Nodes[Three].IsPaused = true;
@@ -99,7 +99,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-8")]
-    public void A_broker_that_has_resigned_for_a_leader_stands_last_in_later_elections()
+    public void A_controller_that_resigned_over_an_unreachable_leader_is_the_last_to_be_reelected()
     {
         _cluster = WithTopic(minInSync: 3);
         Rounds(8, Two);
@@ -117,7 +117,7 @@ public partial class ControllerReachTests
     }
 
     [Theory, Trait("Rule", "CTRL-REACH-9"), InlineData(new[] { 2 }, false), InlineData(new[] { 2, 3 }, true)]
-    public void A_controller_resigns_after_five_rounds_if_most_brokers_answer_only_probes(int[] failing, bool resigns)
+    public void A_controller_resigns_if_most_brokers_answer_five_heartbeats_but_no_request(int[] failing, bool resigns)
     {
         FailRequestsTo(failing);
         Rounds(4, Two, Three);
@@ -128,7 +128,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-9")]
-    public void A_controller_resigns_for_failing_requests_again_only_after_all_its_requests_were_answered()
+    public void A_reelected_controller_resigns_again_over_failing_requests_only_if_they_worked_in_between()
     {
         _cluster.Nodes[Two].IsPaused = _cluster.Nodes[Three].IsPaused = true;
         FailRequestsTo([2, 3]);
@@ -154,7 +154,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-8")]
-    public void A_controller_does_not_resign_for_an_unreplicated_partition_on_a_broker_that_answers_only_probes()
+    public void A_controller_stays_if_a_partitions_only_replica_answers_heartbeats_but_no_request()
     {
         _cluster = WithTopic(minInSync: 1, [3]);
         FailRequestsTo([3]);
@@ -163,7 +163,7 @@ public partial class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-9")]
-    public void A_controller_that_leads_nothing_ignores_the_reports_of_its_former_followers()
+    public void A_controller_that_leads_no_partition_stays_although_brokers_cannot_fetch_from_it()
     {
         (_complainers, _unreached) = ([Two, Three], One);
         Rounds(20, Two, Three);
