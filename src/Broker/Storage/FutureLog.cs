@@ -26,7 +26,9 @@ internal sealed class FutureLog(PartitionId partition, LogFolder target, Partiti
     public int CopyFrom(PartitionLog original, int maxBytes, long highWatermark)
     {
         log.Settings = original.Settings;
-        if (_validUpTo <= log.StartOffset || log.EndOffset < original.StartOffset) StartAgain(original);
+        // What the copy keeps must adjoin what the original still has, or it could lack a transaction's marker.
+        if (_validUpTo <= log.StartOffset || Math.Min(_validUpTo, log.EndOffset) < original.StartOffset)
+            StartAgain(original);
         else if (_validUpTo < log.EndOffset) log.TruncateTo(_validUpTo);
         _validUpTo = long.MaxValue;
 

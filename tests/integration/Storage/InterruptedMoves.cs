@@ -98,4 +98,28 @@ public sealed class InterruptedMoves : LogOnDisk
         Assert.Empty(Directory.GetDirectories(b.Root));
         foreach (var folder in folders.All) folder.Abandon();
     }
+
+    [Fact, Trait("Rule", "LOG-MOVE-1")]
+    public void A_copy_keeps_no_transaction_open_whose_marker_retention_has_deleted_after_a_truncation()
+    {
+        using FileDisk a = new(FullPath("a")), b = new(FullPath("b"));
+        var folders = OpenFolders(a, b);
+        var log = Fill(folders);
+        var future = folders.All[1].CreateFuture(T, Small);
+        while (future.CopyFrom(log, 500, 0) > 0) { }
+        log.TruncateTo(90);
+        future.NoteTruncation(90);
+        var marker = ControlBatch.Of(ProducerBatch.Marker(7, 0, commits: true, 1), 1000);
+        RecordBatch.SetOffsetAndEpoch(marker, 90, 0);
+        log.Append(marker);
+        log.Append(Batches.Of(91, 0, 1000, "after the marker"));
+        log.RaiseStart(91);
+
+        while (future.CopyFrom(log, 500, 92) > 0) { }
+
+        Assert.Equal(ReadAll(log, 91), ReadAll(future.Log, 91));
+        Assert.Empty(future.Log.Transactions.Open);
+        future.Log.Dispose();
+        foreach (var folder in folders.All) folder.Abandon();
+    }
 }
