@@ -21,7 +21,7 @@ public sealed partial class KafkaBroker
             {
                 Rack = settings.Rack,
             };
-        var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost);
+        var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost) with { IsRestart = true };
         RegistrationEvents events = new(Join, OnRegistered, () => OnRegistered(BrokerEpoch.Unknown),
             _folders.MarkTailKept);
         _registrar = new(registration, unregistered, events, clock, logs.CreateLogger("registration"),

@@ -217,8 +217,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         await _cluster.Entities.RefreshAsync().ConfigureAwait(false);
         var log = logs.CreateLogger("log");
         var assigned = Dirs.NeedsAssignment ? await _cluster.ReadAssigned().ConfigureAwait(false) : [];
-        var lastEpoch = await KnownBrokersWatch.ReadOwnEpochAsync(_cluster).ConfigureAwait(false);
-        foreach (var found in Dirs.Surveys) RestoredFolder.Prepare(found, lastEpoch, log);
+        foreach (var found in Dirs.Surveys) RestoredFolder.Prepare(found, log);
         _folders = LogFolders.Open(
             Dirs, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
         foreach (var folder in _folders.All) folder.Limits = Storage;

@@ -89,8 +89,9 @@ internal static class ControllerDutyJudge
         var live = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted)
             .Except(Controller.Disabled(s, view));
         var silent = BrokerSet.Of(live.Where(b => s.Reach.Missed.GetValueOrDefault(b) >= Controller.PatientRounds));
-        // Apache Kafka's brokers report no lost records, so they count only in the ISR (CTRL-MIX-5).
-        var unsure = BrokerSet.Of(state.Elr.Where(b => Controller.IsKafka(s, b)));
+        // Apache Kafka's brokers report no lost records, so they count only in the ISR (CTRL-MIX-5). A restarted
+        // replica needs the others' reports (CTRL-LEAD-11), which the model doesn't know.
+        var unsure = BrokerSet.Of(state.Elr.Where(b => Controller.IsKafka(s, b))).Union(state.Restarted);
         // A full replica may be the leader of last resort, but doesn't help to commit (CTRL-DISK-4).
         var fit = live.Except(silent).Except(s.ShuttingDown).Except(unsure).Except(view.Suspects)
             .Except(change.Suspects ?? []).Except(view.Full);
@@ -126,7 +127,7 @@ internal static class ControllerDutyJudge
         };
         if (seen.is_Elsewhere && ReferenceEquals(old, outbox) && was.Brokers == step.State.Brokers) return null;
 
-        var isAdmitted = step.State.Brokers[broker].Registration.ReportsNoLoss
+        var isAdmitted = step.State.Brokers[broker].Registration.IsAdmitted
             && step.State.Brokers.ContainsKey(core.Settings.Me);
         var sends = step.Effects.Any(effect => effect is Send send && send.To == broker);
         var setsRetry = step.Effects.Any(effect => effect is SetAlarm { Alarm: RetryBroker m } && m.Broker == broker);

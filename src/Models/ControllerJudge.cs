@@ -96,14 +96,15 @@ internal static class ControllerJudge
         {
             var (why, old) = (noted[id].LastOrDefault(), was.Partitions.GetValueOrDefault(id));
             var earlier = (old?.Suspects ?? []).Union(failed[id].LastOrDefault().Suspects ?? []);
-            var suspects = (why.Suspects ?? []).Where(b => earlier.Contains(b) || HasReported(was, s, input, b, id));
+            var suspects = (why.Suspects ?? []).Except(s.OnlyRestarted(why.Suspects ?? [], why.Lost ?? []))
+                .Where(b => earlier.Contains(b) || HasReported(was, s, input, b, id));
             var isAsked = old?.WantsUnclean == true || failed[id].Any(change => change.WantsUnclean)
                 || input is HoldElections { Unclean: true } m && (m.All || m.Partitions.Contains(id));
 
             // If the leader is an Apache Kafka broker, we guarantee only what min.insync.replicas=1 does (CTRL-MIX-4).
             var minInSync = Controller.IsKafka(s, next.Leader) ? 1 : core.MinInsyncReplicas(s, id.Topic);
             return Judge(s, id, create_Write(version, Placed(id, next), Set([.. suspects]),
-                    minInSync, isAsked || core.AllowsUnclean(s, id.Topic)))
+                    minInSync, isAsked || core.AllowsUnclean(s, id.Topic) || Outruns(s.Partitions[id], next.Leader)))
                 ?? OfNote(id, next with { Version = version + 1 });
         }
 
@@ -111,6 +112,12 @@ internal static class ControllerJudge
         Refusal? OfNote(PartitionId id, PartitionState written) =>
             noted[id].LastOrDefault().State is { } believed ? OfBelief(id, written, believed) : null;
     }
+
+    /// <summary>Returns whether a replica has reported more records, or later ones, than a restarted candidate. The
+    /// model knows no reports, so it counts the election of such a replica as a last resort (CTRL-LEAD-12).</summary>
+    private static bool Outruns(PartitionView view, BrokerId leader) =>
+        view.Extents.GetValueOrDefault(leader) is { } log && view.State!.Restarted.Any(other =>
+            view.Extents.GetValueOrDefault(other) is { } old && (log.End > old.End || log.LastEpoch > old.LastEpoch));
 
     /// <summary>Returns whether the controller only writes an ISR change that the partition's leader has requested
     /// (AlterPartition). The model treats such a write as the leader's own.</summary>

@@ -104,9 +104,9 @@ internal static class PartitionJudge
         MoveLogStart e => create_Trim(e.Start),
         DeleteLog => create_Delete(input is not StopReplicaReceived { Delete: true } i ? int.MinValue
             : (i.LeaderEpoch == LeaderEpoch.None ? s.EnteredEpoch : i.LeaderEpoch).Value),
-        AnswerFetch or AnswerProduce or AnswerDelete or RefuseOrder or Truncate or TruncateFully or AppendFetched
-            or WriteEpoch or CheckpointHighWatermark or Flush or Fetch or StopFetching or AskEpochEnd or ReadState
-            or ReadProducers or VerifyTransaction or SetAlarm => null,
+        AnswerFetch or AnswerProduce or AnswerDelete or RefuseOrder or SetAside or Truncate or TruncateFully
+            or AppendFetched or WriteEpoch or CheckpointHighWatermark or Flush or Fetch or StopFetching or AskEpochEnd
+            or ReadState or ReadProducers or VerifyTransaction or SetAlarm => null,
     };
 
     private static int MinInSync(ReplicaState s, ReplicaInput input) =>

@@ -59,6 +59,8 @@ public sealed partial class BrokerSet : IReadOnlyList<BrokerId>, IEquatable<Brok
     /// <summary>Returns the brokers of this set that aren't in the given set.</summary>
     public BrokerSet Except(BrokerSet other) => other._brokers.Aggregate(this, (set, broker) => set.Remove(broker));
 
+    internal BrokerSet Intersection(BrokerSet other) => IsEmpty || other.IsEmpty ? Empty : Except(Except(other));
+
     /// <summary>Returns whether the given set contains every broker of this set.</summary>
     public bool IsSubsetOf(BrokerSet other) => _brokers.All(other.Contains);
 

@@ -94,8 +94,13 @@ public sealed partial record PartitionState(BrokerId Leader, LeaderEpoch LeaderE
     /// leader.</remarks>
     public BrokerSet LastKnown { get; init; } = BrokerSet.Empty;
 
+    /// <summary>The members of the ELR that have restarted since they were in sync. They lead only after a comparison
+    /// of logs, because their disks may be older than they were.</summary>
+    internal BrokerSet Restarted { get; init; } = BrokerSet.Empty;
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"leader {Leader} epoch {LeaderEpoch} isr {Isr}{(Elr.IsEmpty ? "" : $" elr {Elr}")}"
+            + (Restarted.IsEmpty ? "" : $" restarted {Restarted}")
             + $"{(LastKnown.IsEmpty ? "" : $" last known {LastKnown}")} controller {ControllerEpoch} v{Version}";
 }

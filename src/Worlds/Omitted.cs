@@ -15,6 +15,7 @@ internal static class Omitted
         Timeouts = "timeouts",
         Controller = "the controller",
         Probes = "probes",
+        Restarts = "CTRL-REBOOT-5",
         LeaderRebalance = "AutoLeaderRebalance",
         InitialDelay = "InitialDelayMs";
 

@@ -122,14 +122,8 @@ public sealed partial class BrokerCluster
         : failure.Error is ZooKeeperError.BadVersion or ZooKeeperError.NoNode ? IsrWriteOutcome.Outdated
         : IsrWriteOutcome.Denied;
 
-    private SetDataOperation OperationOf(IsrWrite write)
-    {
-        var order = write.Order;
-        var state = new PartitionState(Self, order.LeaderEpoch, order.Isr, order.Elr, order.ControllerEpoch,
-            order.ExpectedVersion);
-        return new(MetadataKey.Partition(write.Partition).Path, ZnodeDataOf(new PartitionEntry(state)),
-            order.ExpectedVersion);
-    }
+    private SetDataOperation OperationOf(IsrWrite write) => new(MetadataKey.Partition(write.Partition).Path,
+        ZnodeDataOf(new PartitionEntry(write.Order.StateOf(Self))), write.Order.ExpectedVersion);
 
     private async Task<bool> PassesAsync(Task<bool> check)
     {

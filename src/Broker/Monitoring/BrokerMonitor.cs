@@ -58,7 +58,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     public string? WhyNotHealthy => Disks?.Trouble ?? FolderStates?.Trouble
         ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
         ?? partitions.Statistics.RefusedReplicas.Trouble ?? partitions.Statistics.RejectedLeaderships.Trouble
-        ?? Authorization?.Mismatch;
+        ?? Authorization?.Mismatch ?? partitions.SetAsideTrouble;
 
     /// <inheritdoc/>
     public Task PingAsync() =>

@@ -24,7 +24,8 @@ public sealed class ElectionCounter : IStepObserver<ControllerState, Input, Effe
             var (old, leader) = (before.Partitions.GetValueOrDefault(change.Partition)?.State, change.State.Leader);
             if (old is null || leader == old.Leader || leader == BrokerId.None) continue;
             Interlocked.Increment(ref _all);
-            if (!old.Isr.Union(old.Elr).Except(change.Suspects).Contains(leader)) Interlocked.Increment(ref _unclean);
+            var damaged = change.Suspects.Except(before.OnlyRestarted(change.Suspects, change.Lost));
+            if (!old.Isr.Union(old.Elr).Except(damaged).Contains(leader)) Interlocked.Increment(ref _unclean);
         }
     }
 }

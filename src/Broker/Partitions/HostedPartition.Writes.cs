@@ -100,6 +100,14 @@ public sealed partial class HostedPartition
         SetFlushDeadline();
     }
 
+    private void RunSetAside(SetAside e)
+    {
+        var aside = Worker.Folder.SetAside;
+        InBackground(log => aside.Add(id, log.Segments, e.From), files => host.LogError(
+            $"{id}: the leader lacks committed records from offset {e.From} on, so this replica cuts them. They stay "
+            + $"in {string.Join(", ", files)}, which dump-log reads"));
+    }
+
     private void RunTruncate(Truncate e)
     {
         var before = log.EndOffset;

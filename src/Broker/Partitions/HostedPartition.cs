@@ -256,6 +256,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case Flush: RequestFlush(); break;
             case WriteEpoch e when delivery.Input is LeaderAndIsrReceived: host.Orders.EnterEpoch(id, e); break;
             case WriteEpoch e: RunWriteEpoch(e); break;
+            case SetAside e: RunSetAside(e); break;
             case Truncate e: RunTruncate(e); break;
             case TruncateFully e: RunTruncateFully(e); break;
             case MoveLogStart e: RaiseStart(e.Start); break;

@@ -90,7 +90,7 @@ public sealed partial class HostedPartitions
     public async ValueTask Close()
     {
         await EndAsync(StopAll).ConfigureAwait(false);
-        foreach (var folder in _folders.All) await folder.CloseAsync(Cluster.SelfEpoch).ConfigureAwait(false);
+        foreach (var folder in _folders.All) await folder.CloseAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops the partitions as if the process had been killed. Nothing is flushed to disk, and no checkpoint

@@ -207,6 +207,12 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal void LogWarning(string what) => _log.LogWarning("{What}", what);
 
+    internal void LogError(string what) => _log.LogError("{What}", what);
+
+    /// <inheritdoc cref="SetAsideRecords.Trouble"/>
+    internal string? SetAsideTrouble =>
+        _folders.All.Select(folder => folder.SetAside.Trouble).FirstOrDefault(trouble => trouble is not null);
+
     private void FetchAgain()
     {
         foreach (var partition in Lookup.All) partition.FetchAgain();

@@ -2,6 +2,7 @@ using Reference.Broker.Storage;
 using Reference.Replication;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using LogExtent = Reference.Replication.Controllers.LogExtent;
 
 namespace Reference.Broker.Partitions;
 
@@ -22,7 +23,7 @@ internal sealed class LeaderAndIsrResponseBuilder(HostedPartitions host, LogFold
         if (partition?.IsDiskFull ?? folders.Offline.Contains(id))
             _folders.Add(new() { Topic = id.Topic, Index = id.Partition, IsOffline = partition is null });
         if (partition is null) return result;
-        if (NeedsLog(order, result, partition)) _logs.Add(LogOf(partition));
+        if (NeedsLog(result, partition)) _logs.Add(ToWire(id, LogExtent.Of(partition.State, partition.LostBelow)));
 
         // Report a full disk as KAFKA_STORAGE_ERROR. Kafka's controller, and that of our older releases, removes a
         // replica from the ISR only for this error.
@@ -33,21 +34,22 @@ internal sealed class LeaderAndIsrResponseBuilder(HostedPartitions host, LogFold
     public LeaderAndIsrResponse ResponseWith(PartitionError[] partitions) =>
         new() { Partitions = partitions, Logs = [.. _logs], Folders = [.. _folders] };
 
-    [Rule("CTRL-DISK-2"), Rule("CTRL-DISK-3")]
-    private static bool NeedsLog(LeaderAndIsrPartition order, ErrorCode result, HostedPartition partition) =>
+    [Rule("CTRL-LEAD-11"), Rule("CTRL-DISK-3")]
+    private static bool NeedsLog(ErrorCode result, HostedPartition partition) =>
         (result == ErrorCode.StaleControllerEpoch && partition.Log.TopicId == partition.CommandedId.ToTopicUuid())
-        || (result == ErrorCode.None && order.Isr is [] && partition.State.Partition?.Leader == BrokerId.None);
+        || (result == ErrorCode.None && partition.State.Partition?.Leader == BrokerId.None);
 
-    private static ReportedLog LogOf(HostedPartition partition) => new()
+    private static ReportedLog ToWire(PartitionId id, LogExtent log) => new()
     {
-        Topic = partition.Id.Topic,
-        Index = partition.Id.Partition,
-        Start = partition.State.Log.Start,
-        End = partition.State.Log.End,
-        LostBelow = partition.State.IsIncomplete ? partition.LostBelow : 0,
-        IsIncomplete = partition.State.IsIncomplete,
-        KnownEpoch = partition.State.EnteredEpoch.Value,
-        Epochs = [.. partition.State.Log.Epochs.Entries.Select(entry =>
+        Topic = id.Topic,
+        Index = id.Partition,
+        Start = log.Start,
+        End = log.End,
+        Committed = log.Committed,
+        LostBelow = log.LostBelow,
+        IsIncomplete = log.IsIncomplete,
+        KnownEpoch = log.KnownEpoch.Value,
+        Epochs = [.. log.Epochs.Entries.Select(entry =>
             new ReportedEpoch { Epoch = entry.Epoch.Value, StartOffset = entry.StartOffset })],
     };
 }

@@ -174,7 +174,10 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         if (commanded != TopicUuid.None && commanded != partition.Log.TopicId && !isAhead)
             host.Lookup.AssignTopicId(partition, commanded);
         var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
-            order.ControllerEpoch, order.ZkVersion);
+            order.ControllerEpoch, order.ZkVersion)
+        {
+            Restarted = SetOf(order.Restarted),
+        };
         return (ErrorCode)partition.TakeOrder(
             new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
     }

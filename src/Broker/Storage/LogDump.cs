@@ -26,14 +26,14 @@ public sealed partial class LogDump(TextWriter to, LogDumpOptions options)
     public bool IsIntact { get; private set; } = true;
 
     /// <summary>Prints the contents of a file whose name ends with <c>.log</c>, <c>.index</c>, <c>.timeindex</c>,
-    /// <c>.txnindex</c> or <c>.snapshot</c>.</summary>
+    /// <c>.txnindex</c>, <c>.snapshot</c> or <c>.set-aside</c>.</summary>
     /// <exception cref="IOException">The file can't be read.</exception>
     public void Dump(string path)
     {
-        var kind = Path.GetExtension(path);
+        var name = SetAsideRecords.NameAsSegment(path) ?? path;
+        var (kind, digits) = (Path.GetExtension(name), Path.GetFileNameWithoutExtension(name));
         if (!LogFiles.IsKind(kind)
-            || !long.TryParse(Path.GetFileNameWithoutExtension(path),
-                NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
+            || !long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
         {
             to.WriteLine($"Ignoring unknown file {path}");
             return;

@@ -27,6 +27,7 @@ public sealed partial class LogFolder
         if (!faults.HasAny) CompareLogStarts();
         _ledger = LogLedger.Open(_disk, forgotten);
         _journal = new(_disk, found.Notes);
+        SetAside = new(_disk);
         if (found.HasBeenAway && found.Listed.Count > 0) DistrustLogs();
     }
 
@@ -52,7 +53,8 @@ public sealed partial class LogFolder
     internal static bool WasStoppedCleanly(IDisk disk) => disk.Exists(CleanShutdown);
 
     internal static bool HasKeptTail(IDisk disk, string? bootId) => WasStoppedCleanly(disk)
-        || (bootId is not null && disk.Exists(BootIdFile) && TextFile.Read(disk, BootIdFile).Trim() == bootId);
+        || (bootId is not null && disk.Exists(BootIdFile) && TextFile.Read(disk, BootIdFile).Trim() == bootId
+            && !RestoredFolder.MayBeMixed(disk));
 
     /// <summary>Deletes what would be outdated after a run of Kafka: our own notes if it has just had one, and Kafka's
     /// marks, by which the next start would think so again.</summary>

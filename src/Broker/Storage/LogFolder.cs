@@ -28,7 +28,7 @@ public sealed partial class LogFolder
     /// clean shutdown, or if only the process crashed and the machine kept running.</summary>
     public bool TailKept { get; }
 
-    /// <summary>The partitions whose logs have lost records since the broker last ran, or come from a backup.
+    /// <summary>The partitions whose logs have lost records since the broker last ran, or are marked as restored.
     /// </summary>
     public LostLogs Lost => new([.. _lost.Union(_restored).Order()]);
 
@@ -52,6 +52,8 @@ public sealed partial class LogFolder
 
     /// <summary>Whether enough file descriptors are left to create another log.</summary>
     public bool HasRoomForLogs => _disk.HasRoomForFiles;
+
+    internal SetAsideRecords SetAside { get; }
 
     /// <summary>Null if nobody watches the disk's free space.</summary>
     internal DiskReserve? Reserve { get; set; }
@@ -156,11 +158,8 @@ public sealed partial class LogFolder
     /// clean.</summary>
     /// <remarks>After a power failure, no shutdown counts as clean until the controller has removed this broker from
     /// the ISRs. Otherwise, the next start would hide the lost records from the controller.</remarks>
-    public Task CloseAsync() => CloseAsync(BrokerEpoch.Unknown);
-
-    /// <inheritdoc cref="CloseAsync()"/>
     [Rule("CTRL-REBOOT-2")]
-    internal async Task CloseAsync(BrokerEpoch epoch)
+    public async Task CloseAsync()
     {
         await CheckpointHighWatermarksAsync().ConfigureAwait(false);
         foreach (var log in _logs.Values)
@@ -175,7 +174,6 @@ public sealed partial class LogFolder
         Abandon();
         if (!_isTailKeptMarked) return;
         using (_disk.Open(CleanShutdown, create: true)) { }
-        if (epoch != BrokerEpoch.Unknown) RestoredFolder.NoteEpoch(_disk, epoch.Value);
         _disk.FlushFolder("");
     }
 

@@ -35,7 +35,7 @@ public sealed partial class PartitionLog
         var lacksSegments = Math.Max(bases.Count, 1) < entry?.Segments;
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
-        var isRestored = lostPower && disk.Exists(RestoredFolder.Mark);
+        var isRestored = lostPower && RestoredFolder.MayBeMixed(disk);
         var isGapless = entry is { IsGapless: true };
         var mayBeCompacted = settings.Compacts || entry is { IsGapless: false };
         var hasLostData = isRestored && RestoredSegments.RemoveOverlaps(segments, mayBeCompacted, entry, log);

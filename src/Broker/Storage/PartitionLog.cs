@@ -62,6 +62,8 @@ public sealed partial class PartitionLog : IDisposable
 
     public int SegmentCount => _segments.Count;
 
+    internal IReadOnlyList<Segment> Segments => _segments;
+
     /// <summary>Whether the broker found at startup that this log has lost records. Either a segment file has been cut
     /// short, or segments are apart. An interrupted last write doesn't count as a loss, and neither does a tear that
     /// a power failure has left among unflushed records.</summary>

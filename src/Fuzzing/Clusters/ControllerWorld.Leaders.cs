@@ -53,12 +53,12 @@ public sealed partial class ControllerWorld
         : (p.State!.Isr.Contains(broker) ? Rank.InSync : Rank.Eligible) + (IsStopping(broker) ? 1 : 0);
 
     /// <summary>Whether no live replica is fitter to lead. A healthy leader is as fit as any; otherwise the first in
-    /// the assignment wins. A replica that may lack records counts only as the last resort, or if the topic allows it.
+    /// the assignment wins. A replica that may lack records leads unseen only if it is alone, or the topic allows it.
     /// </summary>
     private bool IsFittest(Partition p, BrokerId leader, bool isUnclean = false)
     {
         var worst = isUnclean || AllowsUnclean(p) ? Rank.Damaged
-            : Candidates(p.State!).IsSubsetOf(SuspectsOf(p)) ? Rank.LastKnown : Rank.EligibleButStopping;
+            : p.Replicas is [_] ? Rank.LastKnown : Rank.EligibleButStopping;
         var best = p.Replicas.Where(r => IsLive(r) && RankOf(p, r) <= worst).DefaultIfEmpty(BrokerId.None)
             .MinBy(r => RankOf(p, r));
         return !IsLive(p.State!.Leader) || RankOf(p, p.State.Leader) != Rank.InSync ? leader == best

@@ -14,8 +14,7 @@ public sealed partial class ControllerWorld
     private static int LengthOf(PartitionId id, BrokerId broker) =>
         (id.Partition + broker.Value) % RandomTopics.Brokers.Length;
 
-    private static bool NeedsLogs(PartitionState state) =>
-        state.Leader == BrokerId.None && Candidates(state).Union(state.LastKnown).IsEmpty;
+    private static bool NeedsLogs(PartitionState state) => state.Leader == BrokerId.None && Candidates(state).IsEmpty;
 
     private static PartitionAnswer WithLog(Send send, PartitionAnswer answer)
     {
@@ -34,10 +33,23 @@ public sealed partial class ControllerWorld
     /// Returns whether an unclean election may choose this leader. It must either have the longest log, or be the
     /// replica that an unclean election would pick if the replicas with empty logs didn't exist.
     /// </summary>
-    private bool IsFittestByLog(Partition p, BrokerId leader) => HasLongestLog(p, leader)
+    private bool IsFittestByLog(Partition p, BrokerId leader) => HasLongestLog(p, leader) || Outvotes(p, leader)
         || IsFittest(p with { Replicas = p.Replicas.RemoveAll(r => LengthOf(p.Id, r) == 0) }, leader, isUnclean: true);
 
-    private void CheckBestLog(Partition p, BrokerId leader) =>
-        Require("CTRL-DISK-2", "a damaged log leads only if all replicas are live with records, and none has more",
-            p.Replicas.All(replica => IsLive(replica) && LengthOf(p.Id, replica) > 0) && HasLongestLog(p, leader));
+    /// <summary>Returns whether a replica's log is as long as those of enough last known replicas. An empty log is
+    /// damaged here, so it counts even if its replica isn't last known.</summary>
+    private bool Outvotes(Partition p, BrokerId leader) => p.State!.LastKnown is { IsEmpty: false } known
+        && p.Replicas.Count(r => (known.Contains(r) || LengthOf(p.Id, r) == 0)
+            && LengthOf(p.Id, r) <= LengthOf(p.Id, leader))
+        >= Math.Min(MinInSync(p), known.Count(r => !IsDamaged(p.Id, r)));
+
+    private void CheckBestLog(Partition p, BrokerId leader)
+    {
+        if (!p.State!.LastKnown.IsEmpty)
+            Require("CTRL-LEAD-11", "the last resort has as many records as enough last known replicas",
+                Outvotes(p, leader));
+        else
+            Require("CTRL-DISK-2", "a damaged log leads only if all replicas are live with records, and none has more",
+                p.Replicas.All(replica => IsLive(replica) && LengthOf(p.Id, replica) > 0) && HasLongestLog(p, leader));
+    }
 }

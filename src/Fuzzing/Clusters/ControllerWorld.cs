@@ -184,7 +184,12 @@ public sealed partial class ControllerWorld(Rules rules)
     {
         Require("CTRL", "retries and the checks for preferred leaders wait as long as the settings say",
             set.Alarm is CallDue || (_controller is Overwhelmed && set.Alarm is RetryBroker && set.AfterMs > 0)
-            || set.AfterMs == (set.Alarm is RetryBroker ? Settings.RetryMs : Settings.LeaderImbalanceCheckMs));
+            || set.AfterMs == set.Alarm switch
+            {
+                RetryBroker => Settings.RetryMs,
+                ReportsDue => LeaderChoice.PatienceMs,
+                _ => Settings.LeaderImbalanceCheckMs,
+            });
     }
 
     private void Fire(IEnumerable<Alarm> timers)

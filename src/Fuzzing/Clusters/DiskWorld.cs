@@ -6,12 +6,14 @@ using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Runs a controller over replicas whose disks lose records, fill up or go offline, and restores ZooKeeper
-/// from a backup. The controller's choices are judged by the records that the replicas really have.</summary>
+/// <summary>Runs a controller over replicas whose disks lose records, come back older, fill up or go offline, and
+/// restores ZooKeeper from a backup. The controller's choices are judged by the records that the replicas really have.
+/// </summary>
 internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rules), IWorld<DiskWorld>
 {
     private const string ElectsByLog = "the log that contains all others leads", Waits = "logs have diverged",
-        NoticesRestore = "a replica knows a later epoch than ZooKeeper", FullLeads = "a full replica leads";
+        NoticesRestore = "a replica knows a later epoch than ZooKeeper", FullLeads = "a full replica leads",
+        OutvotesOldDisk = "an election outvotes an old disk";
 
     private static readonly ImmutableArray<RandomEvent<DiskWorld>> Events =
     [
@@ -21,6 +23,9 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         new("all brokers restart", w => w.Restart(w.Replicas, damages: false)),
         new("a broker dies", w => w.Kill(w.Dice.AnyIn(w.Replicas))),
         new("disks lose records", w => w.Restart(w.Dice.OneIn(2) ? w.Replicas : w.Dice.SomeOf(w.Replicas), true)),
+        new("a disk is copied", w => w.CopyDisk(w.Dice.AnyIn(w.Replicas))),
+        new("a disk comes back older", w => w.PutDiskBack(), w => w._copy is not null),
+        new("the wait for reports ends", w => w.EndWaits(), w => w.Node.Alarms.Any(alarm => alarm is ReportsDue)),
         new("a disk fills up or fails", w => w.FillOrFailFolder(w.Dice.AnyIn(w.Replicas))),
         new("full disks get room", w => w.FreeDisks()),
         new("ZooKeeper is backed up", w => w._backup = w.Stored),
@@ -33,13 +38,25 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
     /// <summary>The real state of each replica's log directory, and the last that its broker has reported.</summary>
     private ImmutableDictionary<BrokerId, FolderState> _folders = [], _reported = [];
 
+    /// <summary>The leader's log at the last commit.</summary>
+    private SimulatedLog _committed = new();
+
+    /// <summary>How many disks have come back older since all replicas have had all records. ZooKeeper's counts too.
+    /// </summary>
+    private int _oldDisks;
+
+    /// <summary>Whether anything worse has happened since then.</summary>
+    private bool _mayLose;
+
+    private (BrokerId Broker, SimulatedLog Log)? _copy;
     private PartitionState? _backup;
     private bool _acceptsLoss, _hasShownRestore;
     private long _lastCall;
 
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
-    public static IReadOnlyList<string> Goals { get; } = [ElectsByLog, Waits, NoticesRestore, FullLeads];
+    public static IReadOnlyList<string> Goals { get; } =
+        [ElectsByLog, Waits, NoticesRestore, FullLeads, OutvotesOldDisk];
 
     /// <summary>The replicas that can serve, as far as the controller has been told.</summary>
     private BrokerSet Usable =>
@@ -79,9 +96,36 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         BrokerSet copying = [leader, .. Replicas.Where(id => Works(id) && !Dice.OneIn(3))];
         Note(() => $"the replicas {copying} store a record");
         var appended = _logs[leader].Append(epoch);
+        if (copying.Count >= MinInSync) _committed = appended;
+        if (copying.Count >= MinInSync && Dice.OneIn(2)) appended = appended.AsCommitted();
+        if (copying.Count == Replicas.Length && _mayLose) (_copy, _backup) = (null, null);      // of another history
+        if (copying.Count == Replicas.Length) (_oldDisks, _mayLose) = (0, false);
         foreach (var id in copying) Change(id, _ => appended);
         ChangeIsr(copying);
         Settle();
+    }
+
+    private void CopyDisk(BrokerId id) => _copy = (id, _logs[id]);
+
+    /// <summary>Nothing on the disk shows its age. The other brokers restart too, or some stay down.</summary>
+    private void PutDiskBack()
+    {
+        var (old, log) = _copy!.Value;
+        Change(old, _ => log);
+        _mayLose |= ++_oldDisks >= MinInSync;
+        Boot(old, FolderState.Working, reportsLoss: false);
+        foreach (var id in Replicas.Where(id => id != old && !Dice.OneIn(4)))
+            if (Dice.OneIn(3)) Ensemble = Ensemble.Remove(MetadataKey.Broker(id));
+            else Boot(id, FolderState.Working, reportsLoss: false);
+        Settle();
+    }
+
+    private void EndWaits()
+    {
+        foreach (var alarm in Node.Alarms.OfType<ReportsDue>().ToList()) Give(new AlarmFired(alarm));
+        Settle();
+        Require("CTRL-LEAD-11", "a partition has a leader once as many candidates run as a write needs copies",
+            Stored!.Leader != BrokerId.None || Stored.Elr.Count(Usable.Contains) < MinInSync, () => $"{Stored}");
     }
 
     private void ApplyRetention(BrokerId id)
@@ -101,6 +145,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
     {
         foreach (var id in brokers)
         {
+            _mayLose |= damages;
             if (damages) Change(id, log => log.Damaged(Dice));
             Boot(id, FolderState.Working, reportsLoss: damages);
         }
@@ -122,15 +167,14 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         var log = _logs[id];
         Note(() => $"broker {id} starts with a {folder} directory, and {log}");
         (_folders, _reported) = (_folders.SetItem(id, folder), _reported.Remove(id));
-        Register(id, new([]) { Lost = new(reportsLoss ? [Partition] : []) });
+        Register(id, new([]) { IsRestart = true, Lost = new(reportsLoss ? [Partition] : []) });
     }
 
-    /// <summary>If the operator marks the log directories, the brokers report the restore as a loss. Otherwise only a
-    /// replica's later leader epoch reveals it. A new controller may raise the restored epoch by two before it hears of
-    /// that, so the operator here always marks a restore that goes back no further.</summary>
+    /// <summary>If the operator marks the log directories, the brokers report the restore as a loss.</summary>
     private void Restore()
     {
-        var isMarked = Dice.OneIn(2) || _logs.Values.All(log => log.KnownEpoch.Value <= _backup!.LeaderEpoch.Value + 2);
+        var isMarked = Dice.OneIn(3);
+        _mayLose |= ++_oldDisks >= MinInSync || _backup!.Isr.Union(_backup.Elr).Count < MinInSync;
         Note(() => $"ZooKeeper is restored with {_backup}");
         Ensemble = Ensemble.Expire().Put(MetadataKey.Partition(Partition), new PartitionEntry(_backup!));
         foreach (var id in Replicas) Boot(id, FolderState.Working, reportsLoss: isMarked);
@@ -140,7 +184,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
 
     private void ElectUncleanly()
     {
-        _acceptsLoss = true;
+        _acceptsLoss = _mayLose = true;
         Give(new HoldElections(new(++_lastCall), [Partition], All: false, Unclean: true, TimeoutMs: 1000));
         Settle();
         Require("CTRL-LEAD-9", "an unclean election finds a leader if a replica can serve",
@@ -165,7 +209,7 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         Change(id, log => (state.Leader == id ? log.AsComplete() : log) with { KnownEpoch = state.LeaderEpoch });
         if (folder == FolderState.Full && state.Isr.Count > 1 && state.Isr.Contains(id))
             return answer with { Error = ErrorCode.KafkaStorageError };
-        return state.Isr.IsEmpty ? answer with { Extent = _logs[id].Extent } : answer;
+        return state.Leader == BrokerId.None ? answer with { Extent = _logs[id].Extent } : answer;
     }
 
     protected override void Check(Input input, ControllerStep step) => Reach(NoticesRestore, _hasShownRestore);
@@ -178,7 +222,10 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         if (before is null || after.Leader == BrokerId.None) return;
         if (before.Leader == after.Leader)
             Require("CTRL-DISK-4", "a follower with a working disk stays in the ISR",
-                before.Isr.Except(after.Isr).All(id => !WithRoom.Contains(id) || ReportsLoss(id)));
+                before.Isr.Except(after.Isr).All(id => !WithRoom.Contains(id) || HasReport(id)));
+        Require("CTRL-LEAD-12", "a leader has all committed records, even if one disk has come back older",
+            _mayLose || _logs[after.Leader].Covers(_committed), DescribeLogs);
+        Reach(OutvotesOldDisk, !_mayLose && before.Restarted.Any(id => !_logs[id].Covers(_committed)));
         if (!HasNoCandidate(before)) return;
 
         Require("CTRL-DISK-2", "without an intact replica, the longest log with the latest epoch leads",
@@ -207,8 +254,8 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         Reach(Waits, !_logs.Values.Any(log => log.HasLostEverything));
     }
 
-    private bool ReportsLoss(BrokerId id) =>
-        Ensemble[MetadataKey.Broker(id)]?.Value is BrokerRegistration { Lost.Partitions: not [] };
+    private bool HasReport(BrokerId id) =>
+        Ensemble[MetadataKey.Broker(id)]?.Value is BrokerRegistration { IsAdmitted: false };
 
     /// <summary>A log that is gone completely may be on a disk that isn't mounted, and so have any record.</summary>
     private bool ContainsAll(BrokerId leader) => Replicas.All(id => Usable.Contains(id)

@@ -57,7 +57,8 @@ internal abstract class OnePartitionWorld<TSelf>(Rules rules) : RandomWorld<TSel
     {
         if (Stored!.Isr.Equals(isr)) return;
         var elr = isr.Count < MinInSync ? Stored.Isr.Union(Stored.Elr).Except(isr) : [];
-        var changed = Stored with { Isr = isr, Elr = elr, Version = Stored.Version + 1 };
+        var restarted = Stored.Restarted.Intersection(elr);
+        var changed = Stored with { Isr = isr, Elr = elr, Restarted = restarted, Version = Stored.Version + 1 };
         Note(() => $"the leader stores {changed}");
         Ensemble = Ensemble.Put(MetadataKey.Partition(Partition), new PartitionEntry(changed))
             .Put(MetadataKey.IsrChange($"isr_change_{Ensemble.Store.Zxid}"), new PartitionList([Partition]));

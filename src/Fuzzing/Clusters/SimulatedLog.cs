@@ -19,25 +19,34 @@ internal sealed record SimulatedLog
 
     public LogExtent Extent => new(Start, Records.Length,
         Records.Index().Aggregate(LeaderEpochs.Empty, (epochs, record) => epochs.Enter(record.Item, record.Index)),
-        LostBelow, IsIncomplete, KnownEpoch);
+        LostBelow, IsIncomplete, KnownEpoch)
+    {
+        Committed = Math.Clamp(Committed, Start, Records.Length),
+    };
 
     /// <summary>The records by their offsets, including those below <see cref="Start"/> that are gone.</summary>
     private ImmutableArray<LeaderEpoch> Records { get; init; } = [];
 
     private int Start { get; init; }
 
+    /// <summary>The high watermark on the replica's disk.</summary>
+    private int Committed { get; init; }
+
     private bool IsIncomplete { get; init; }
 
     public SimulatedLog Append(LeaderEpoch epoch) => this with { Records = Records.Add(epoch) };
 
-    public SimulatedLog AfterRetention() => this with { Start = Math.Min(Start + 1, Records.Length) };
+    public SimulatedLog AsCommitted() => this with { Committed = Records.Length };
+
+    public SimulatedLog AfterRetention() =>
+        Start < Math.Min(Committed, Records.Length) ? this with { Start = Start + 1 } : this;
 
     public SimulatedLog AsComplete() => this with { IsIncomplete = false, LostBelow = 0 };
 
     /// <summary>Loses the first or the last record, or none. The replica knows only that it may lack some.</summary>
     public SimulatedLog Damaged(Dice dice) => (Start == Records.Length ? 0 : dice.Below(3)) switch
     {
-        1 => this with { IsIncomplete = true, Records = Records[..^1] },
+        1 => this with { IsIncomplete = true, Records = Records[..^1], Committed = 0 },
         2 => this with { IsIncomplete = true, Start = Start + 1, LostBelow = Start + 1 },
         _ => this with { IsIncomplete = true },
     };

@@ -18,6 +18,13 @@ public sealed partial record RetryBroker(BrokerId Broker) : Alarm
     public override string ToString() => $"retry {Broker}";
 }
 
+/// <summary>This timer ends the wait for more logs that has begun with a broker's report.</summary>
+internal sealed partial record ReportsDue(BrokerId Broker) : Alarm
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"the reports after that of {Broker} are due";
+}
+
 /// <summary>When this timer fires, the controller checks whether preferred replicas lead their partitions. This check
 /// runs at regular intervals (<c>leader.imbalance.check.interval.seconds</c>).</summary>
 public sealed partial record RebalanceLeaders : Alarm

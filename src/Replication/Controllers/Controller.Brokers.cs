@@ -97,18 +97,26 @@ public partial class Controller
     [Rule("CTRL-REBOOT-1")]
     protected virtual bool MayLackRecords(RegisteredBroker broker) => !broker.Registration.ReportsNoLoss;
 
+    /// <summary>Returns whether a broker has started since a controller has last examined it. Its disk may then be
+    /// older than it was, without any sign of that.</summary>
+    [Rule("CTRL-REBOOT-5")]
+    protected virtual bool HasRestarted(RegisteredBroker broker) => broker.Registration.IsRestart;
+
+    private bool HasReport(RegisteredBroker broker) => MayLackRecords(broker) || broker.Registration.IsRestart;
+
     /// <summary>Returns whether the broker's disk has lost a part of this partition's log, such as a whole file. The
     /// broker must then copy the log from the partition's leader.</summary>
     [Rule("CTRL-DISK-1")]
     protected virtual bool HasLostLog(RegisteredBroker broker, PartitionId partition) =>
         broker.Registration.Lost.Contains(partition);
 
-    /// <summary>Marks a broker's replica for removal from the ISR if the broker may have lost records of the
-    /// partition.</summary>
+    /// <summary>Marks a broker's replica for removal from the ISR if the broker has restarted, or may have lost
+    /// records of the partition.</summary>
     private PartitionView MarkIfSuspect(PartitionId id, PartitionView view, RegisteredBroker broker)
     {
         var hasLost = HasLostLog(broker, id);
-        if (!MayLackRecords(broker) || (broker.Registration.TailKept && !hasLost)) return view;
+        var mayHaveLost = MayLackRecords(broker) && (!broker.Registration.TailKept || hasLost);
+        if (!mayHaveLost && !HasRestarted(broker)) return view;
         return view with
         {
             Suspects = view.Suspects.Add(broker.Id),
@@ -121,7 +129,7 @@ public partial class Controller
     /// cleared, the broker isn't allowed to lead or follow.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual Step ClearLossReports(ControllerState s) => s.Brokers.Values
-        .Where(b => MayLackRecords(b) && CanClearReport(s, b.Id))
+        .Where(b => HasReport(b) && CanClearReport(s, b.Id))
         .Aggregate(Done(s), (step, b) =>
             step.Then(s => Commit(s, new ClearLossReport(b.Id, b.Epoch), [ClearReport(b)])));
 
@@ -134,8 +142,13 @@ public partial class Controller
     /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. If the broker
     /// registers again while the controller is writing this copy to ZooKeeper, the write can overwrite the new
     /// registration. The copy contains the old broker epoch, so the controller can detect this mistake later.</summary>
-    protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) =>
-        broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
+    protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) => broker.Registration with
+    {
+        IsRestart = false,
+        TailKept = true,
+        Lost = LostLogs.None,
+        ClearedFor = broker.Epoch,
+    };
 
     /// <summary>A broker that may have lost data reports this in its registration znode. This method returns whether
     /// the controller can clear the report now. ZooKeeper must first have stored the new leaders and ISRs of the

@@ -51,14 +51,14 @@ public partial class Controller
             _ when before.Phase != s.Phase || HaveBrokersChanged(before, s) => s.ToCheck,
             HoldElections or DefaultsChanged or Found { Entries: [{ Key.Kind: MetadataKind.TopicSettings }, ..] } =>
                 s.ToCheck,
-            AlarmFired { Alarm: ProbeRoundEnds } => s.ToCheck,
+            AlarmFired { Alarm: ProbeRoundEnds or ReportsDue } => s.ToCheck,
             Found m => m.Entries.Where(e => e.Key.Kind == MetadataKind.Partition).Select(e => e.Key.PartitionId)
                 .Distinct().Where(s.ToCheck.Contains),
             ProbeAnswered m when Silent(before).Contains(m.Broker) => s.ToCheck,
             Wrote or Denied when before.Writes is [ChangeLeaders written, ..] =>
                 written.Changes.Select(c => c.Partition).Where(s.ToCheck.Contains),
-            Answered m => m.Partitions.Where(p => p.Error != ErrorCode.None).Select(p => p.Partition)
-                .Distinct().Where(s.ToCheck.Contains),
+            Answered m => m.Partitions.Where(p => p.Error != ErrorCode.None || p.Extent is not null)
+                .Select(p => p.Partition).Distinct().Where(s.ToCheck.Contains),
             _ => [],
         };
 

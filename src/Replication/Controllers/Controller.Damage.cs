@@ -1,16 +1,15 @@
+using Step =
+    Reference.Kernel.Step<Reference.Replication.Controllers.ControllerState, Reference.Replication.Controllers.Effect>;
+
 namespace Reference.Replication.Controllers;
 
-/// <summary>Elects a leader for a partition that has no replica known to be intact, because disks have lost records or
-/// ZooKeeper was restored from a backup.</summary>
+/// <summary>Collects the logs that <see cref="LeaderChoice"/> compares, and notices that ZooKeeper was restored from a
+/// backup.</summary>
 public partial class Controller
 {
     /// <summary>The largest leader epoch gap that is treated as a restore. Closing it costs one write per epoch, and a
     /// larger gap more likely means a corrupt log.</summary>
     private const int MaxMissedEpochs = 10_000;
-
-    /// <summary>The topic in which only an operator may accept data loss. A transaction coordinator that has lost
-    /// records may forget a commit that some partitions already have, or give out a producer epoch twice.</summary>
-    private const string TransactionLog = "__transaction_state";
 
     /// <summary>Returns whether a replica's response shows that ZooKeeper was restored from a backup: the replica has
     /// refused a command, and knows a later leader epoch than the stored one.</summary>
@@ -19,7 +18,7 @@ public partial class Controller
         answer.Error != ErrorCode.None
         && (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is > 0 and <= MaxMissedEpochs;
 
-    private static ControllerState NoteLogs(ControllerState s, LeaderAndIsr sent, Answered m) =>
+    private Step NoteLogs(ControllerState s, LeaderAndIsr sent, Answered m) =>
         NoteExtents(DistrustRestored(s, m), sent, m);
 
     /// <summary>Removes all replicas from the ISR of a partition whose state was restored, because they may have fallen
@@ -33,50 +32,55 @@ public partial class Controller
             answer.Partition,
             view => view with { Suspects = BrokerSet.Of(view.Replicas), Lost = BrokerSet.Of(view.Replicas) }));
 
-    /// <summary>Stores the log ranges that replicas report for a partition without an eligible leader. Those logs can't
-    /// change until the partition has a leader or their brokers restart.</summary>
-    [Rule("CTRL-DISK-2")]
-    private static ControllerState NoteExtents(ControllerState s, LeaderAndIsr sent, Answered m)
+    /// <summary>Stores the logs that replicas report for a partition without a leader. Those logs can't change until
+    /// the partition has a leader or their brokers restart. The wait for the other replicas begins anew with each report
+    /// that was still needed.</summary>
+    [Rule("CTRL-LEAD-11"), Rule("CTRL-DISK-2")]
+    private Step NoteExtents(ControllerState s, LeaderAndIsr sent, Answered m)
     {
+        var (next, waits) = (s, false);
         var reports =
             from order in sent.Partitions
-            where HasNoCandidate(order.State) && s.Partitions.GetValueOrDefault(order.Partition)?.State == order.State
+            where LeaderChoice.NeedsLogs(order.State)
+                && s.Partitions.GetValueOrDefault(order.Partition)?.State == order.State
             join answer in m.Partitions on order.Partition equals answer.Partition
             where answer is { Error: ErrorCode.None, Extent: not null }
-            select answer;
-        return reports.Aggregate(s, (s, report) =>
-            WithPartition(s with { ToCheck = s.ToCheck.Add(report.Partition) }, report.Partition,
-                view => view with { Extents = view.Extents.SetItem(m.Broker, report.Extent!) }));
+            select (Id: answer.Partition, Log: answer.Extent!, order.State);
+        foreach (var (id, log, state) in reports)
+        {
+            var isNeeded = !HasNoCandidate(state) && !ChoiceFor(s, id, s.Partitions[id]).HasEnoughReports();
+            next = WithPartition(next with { ToCheck = next.ToCheck.Add(id) }, id, view => view with
+            {
+                Extents = view.Extents.SetItem(m.Broker, log),
+                WaitsAfter = isNeeded ? m.Broker : view.WaitsAfter,
+            });
+            waits |= isNeeded;
+        }
+        return waits ? Done(next, new SetAlarm(new ReportsDue(m.Broker), LeaderChoice.PatienceMs)) : Done(next);
     }
 
-    /// <summary>Returns the replica whose log contains all the others, once all have reported. Returns null if a
-    /// replica has lost its whole log, because that log may be the longest, on a disk that isn't mounted.</summary>
-    [Rule("CTRL-DISK-2")]
-    private static BrokerId? ContainingAllOthers(PartitionId id, PartitionView view, ImmutableArray<BrokerId> live) =>
-        live.Length == view.Replicas.Length && BestLog(view, live) is { } best
-        && !view.Extents.Values.Any(log => id.Topic == TransactionLog ? log.IsIncomplete : log.HasLostAllRecords)
-        && live.All(other => other == best || view.Extents[best].Contains(view.Extents[other]))
-            ? best
-            : null;
+    /// <summary>The elections that have enough reports wait no longer. The operator learns of the others.</summary>
+    [Rule("CTRL-LEAD-11")]
+    protected virtual Step OnReportsDue(ControllerState s, BrokerId broker)
+    {
+        ImmutableArray<PartitionId> due = [.. s.Partitions.Where(p => p.Value.WaitsAfter == broker).Select(p => p.Key)];
+        if (due.IsEmpty) return Ignore(s, "no election waits since this broker's report");
 
-    /// <summary>Picks the leader for an unclean election when no live replica is in the ELR or the last known
-    /// ELR.</summary>
-    [Rule("CTRL-LEAD-4")]
-    private static BrokerId LeastDamaged(PartitionView view, ImmutableArray<BrokerId> live) => BestLog(view, live)
-        ?? live.MinBy(r => view.Lost.Contains(r) || view.Extents.GetValueOrDefault(r) is { IsIncomplete: true });
-
-    /// <summary>Returns the live replica with the highest last leader epoch, and then the highest end offset. Returns
-    /// null unless all live replicas have reported their logs.</summary>
-    [Rule("CTRL-DISK-2")]
-    private static BrokerId? BestLog(PartitionView view, ImmutableArray<BrokerId> live) =>
-        !live.IsEmpty && live.All(view.Extents.ContainsKey) ? live.MaxBy(r => RankOf(view.Extents[r])) : null;
-
-    private static (int, long, long, long) RankOf(LogExtent log) =>
-        (log.LastEpoch.Value, log.End, -log.LostBelow, -log.Start);
+        var next = due.Aggregate(s with { ToCheck = s.ToCheck.Union(due) },
+            (s, id) => WithPartition(s, id, view => view with { WaitsAfter = BrokerId.None }));
+        var stuck = due.Where(id => !next.Topics[id.Topic].Deleting && next.Partitions[id].State is not null)
+            .Select(id => ChoiceFor(next, id, next.Partitions[id]))
+            .Where(choice => choice.Leader(acceptsLoss: false) == BrokerId.None).ToImmutableArray();
+        var missing = BrokerSet.Of(stuck.SelectMany(choice => choice.Candidates.Where(r => !choice.Live.Contains(r))));
+        return missing.IsEmpty ? Done(next)
+            : Done(next, new ReportMissingLogs(stuck[0].Partition, stuck.Length, missing));
+    }
 
     private static Effect? DamageReport(PartitionView view, PartitionChange change) =>
         view.Extents.GetValueOrDefault(change.State.Leader) is { } log
-            ? new ReportIncompleteLeader(change.Partition, change.State.Leader, log)
+            ? view.State!.Restarted.IsEmpty || log.IsIncomplete
+                ? new ReportIncompleteLeader(change.Partition, change.State.Leader, log)
+                : null
             : HasNoCandidate(change.State) && !IsRepeated(view) ? new ReportNoCandidate(change.Partition, view.Replicas)
             : null;
 

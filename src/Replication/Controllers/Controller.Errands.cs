@@ -82,7 +82,7 @@ public partial class Controller
         return asked.Members.All(IsEligible) ? ErrorCode.None : ErrorCode.IneligibleReplica;
 
         bool IsEligible(IsrMember one) => view.Replicas.Contains(one.Broker)
-            && IsLive(s, one.Broker) && !MayLackRecords(s.Brokers[one.Broker])
+            && IsLive(s, one.Broker) && !HasReport(s.Brokers[one.Broker])
             && (one.Broker == leader || !s.ShuttingDown.Contains(one.Broker))
             && (one.Epoch == BrokerEpoch.Unknown || one.Epoch == s.Brokers[one.Broker].Epoch);
     }

@@ -106,17 +106,35 @@ public partial class Controller
 
     private PartitionState? NextState(ControllerState s, PartitionId id, PartitionView view, PartitionState current)
     {
-        var (isr, elr, lastKnown) = WithoutSuspects(view, current);
-        var leader = KeepsLeader(s, view, current, isr)
-            ? current.Leader
-            : ElectLeader(s, id, view, isr, elr, lastKnown);
+        var trusted = AfterReports(s, view, current);
+        var (isr, elr) = (trusted.Isr, trusted.Elr);
+        var leader = KeepsLeader(s, view, current, isr) ? current.Leader : ElectLeader(s, id, view);
         var nextIsr = WithoutStranded(s, id, NextIsr(s, leader, isr), current.Leader, leader);
         var nextElr = NextElr(s, id, leader, isr, elr, nextIsr);
         var same = leader == current.Leader && nextIsr.Equals(current.Isr) && nextElr.Equals(current.Elr);
         if (same && !view.NeedsNewEpoch && view.Suspects.IsEmpty) return null;
         return new(leader, EpochAfter(current), nextIsr, nextElr, s.Epoch, current.Version + 1)
         {
-            LastKnown = leader == BrokerId.None ? lastKnown : BrokerSet.Empty,
+            LastKnown = leader == BrokerId.None ? trusted.LastKnown : BrokerSet.Empty,
+            Restarted = trusted.Restarted.Intersection(nextElr),
+        };
+    }
+
+    /// <summary>Applies what brokers have reported of themselves to a partition's lists. A replica that has only
+    /// restarted stays eligible, but leads only after a comparison of logs.</summary>
+    [Rule("CTRL-REBOOT-5")]
+    private PartitionState AfterReports(ControllerState s, PartitionView view, PartitionState current)
+    {
+        var restarted = s.OnlyRestarted(view.Suspects, view.Lost);
+        var (isr, elr, lastKnown) = WithoutSuspects(
+            restarted.IsEmpty ? view : view with { Suspects = view.Suspects.Except(restarted) }, current);
+        elr = elr.Union(isr.Intersection(restarted));
+        return current with
+        {
+            Isr = isr.Except(restarted),
+            Elr = elr,
+            LastKnown = lastKnown,
+            Restarted = current.Restarted.Union(restarted).Intersection(elr),
         };
     }
 
@@ -152,43 +170,22 @@ public partial class Controller
         view.Replicas is [var preferred, ..] && s.Reach.Missed.GetValueOrDefault(preferred) < PatientRounds
         && isr.Contains(preferred) && IsLive(s, preferred) && !s.ShuttingDown.Contains(preferred);
 
-    /// <summary>Chooses a partition's next leader, or returns <see cref="BrokerId.None"/> if no live replica can lead.
-    /// ISR members have priority, followed by former ISR members that have all committed records. Replicas that may
-    /// have lost records come last.</summary>
-    /// <remarks>Among equally good replicas, the first in the assignment wins. Within the ISR and within the ELR,
-    /// brokers that are about to stop come last. A replica in <paramref name="lastKnown"/> can lead only if the ISR and
-    /// the ELR are empty. With <c>unclean.leader.election.enable</c>, however, any live replica may lead. If no
-    /// candidate is left at all, the replicas' logs decide (CTRL-DISK-2).</remarks>
+    /// <summary>Returns a partition's next leader, or <see cref="BrokerId.None"/> if it must wait.</summary>
     [Rule("CTRL-LEAD-4")]
-    protected virtual BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr,
-        BrokerSet elr, BrokerSet lastKnown)
-    {
-        foreach (var replica in view.Replicas)
-            if (isr.Contains(replica) && IsLive(s, replica) && !s.ShuttingDown.Contains(replica)) return replica;
-        return ElectOther(s, id, view, isr, elr, lastKnown);
-    }
+    protected virtual BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view) =>
+        ChoiceFor(s, id, view).Leader(acceptsLoss: view.WantsUnclean || AllowsUnclean(s, id.Topic));
 
-    /// <summary>Chooses a leader when every member of the ISR is dead or shutting down.</summary>
-    [Rule("CTRL-LEAD-4")]
-    private BrokerId ElectOther(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr, BrokerSet elr,
-        BrokerSet lastKnown)
+    internal LeaderChoice ChoiceFor(ControllerState s, PartitionId id, PartitionView view)
     {
-        var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
-        var staying = live.RemoveAll(s.ShuttingDown.Contains);
-        var sure = Vouching(s, elr);
-        var lastResort = First(live, elr) ?? First(live, lastKnown);
-        var clean = First(live, isr) ?? First(staying, sure) ?? First(live, sure)
-            ?? (isr.IsEmpty && sure.IsEmpty ? First(live, elr.IsEmpty ? lastKnown : elr) : null);
-        if (clean is { } leader) return leader;
-        if (live.IsEmpty) return BrokerId.None;
-        if (view.WantsUnclean || AllowsUnclean(s, id.Topic)) return lastResort ?? LeastDamaged(view, live);
-        return ContainingAllOthers(id, view, live) ?? BrokerId.None;
-    }
-
-    private static BrokerId? First(ImmutableArray<BrokerId> replicas, BrokerSet among)
-    {
-        foreach (var replica in replicas) if (among.Contains(replica)) return replica;
-        return null;
+        var state = AfterReports(s, view, view.State!);
+        return new(id, view.Replicas, state, view.Replicas.RemoveAll(r => !IsLive(s, r)), view.Extents,
+            MinInsyncReplicas(s, id.Topic))
+        {
+            Stopping = s.ShuttingDown,
+            Vouching = Vouching(s, state.Elr),
+            Damaged = view.Lost,
+            HasWaited = view.WaitsAfter == BrokerId.None,
+        };
     }
 
     /// <summary>Returns a partition's next ISR, without followers that are dead or about to stop. If the new leader
@@ -252,8 +249,8 @@ public partial class Controller
         m.Changes.Aggregate(Done(s), (step, change) => step.Then(s =>
         {
             if (!s.Partitions.TryGetValue(change.Partition, out var view)) return Done(s);
-            var extents = HasNoCandidate(change.State) ? view.Extents : view.Extents.Clear();
-            var written = view with { State = change.State, IsWriting = false, Extents = extents };
+            var written = (LeaderChoice.NeedsLogs(change.State) ? view : view.WithoutLogs())
+                with { State = change.State, IsWriting = false };
             var next = s with { Partitions = s.Partitions.SetItem(change.Partition, written) };
             if (change.State.LeaderEpoch != view.State?.LeaderEpoch) return Done(Announce(next, change.Partition));
 
@@ -322,10 +319,10 @@ public partial class Controller
     private PartitionView AfterStateRead(ControllerState s, PartitionId id, PartitionView view, MetadataNode? node)
     {
         var state = node is null ? null : ((PartitionEntry)node.Value).State with { Version = node.Version };
+        if (state != view.State) view = view.WithoutLogs();
         return (view.State is null && state is not null ? MarkSuspects(s, id, view) : view) with
         {
             State = state,
-            Extents = state == view.State ? view.Extents : view.Extents.Clear(),
             IsLoaded = true,
             Mzxid = s.Phase == ControllerPhase.Loading ? node?.Mzxid ?? 0 : 0,
         };

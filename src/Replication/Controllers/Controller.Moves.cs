@@ -71,6 +71,7 @@ public partial class Controller
             Isr = current.Isr.Except(gone),
             Elr = current.Elr.Except(gone),
             LastKnown = current.LastKnown.Except(gone),
+            Restarted = current.Restarted.Except(gone),
         };
         var moved = view with { Replicas = replicas, NeedsNewEpoch = true, State = remaining };
         return NextState(DoubtingPassedOver(s, id, moved), id, moved, remaining)!;

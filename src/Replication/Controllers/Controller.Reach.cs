@@ -186,8 +186,7 @@ public partial class Controller
         foreach (var (id, view) in s.Partitions)
         {
             if (view.State is not { } state || s.Topics[id.Topic].Deleting) continue;
-            var leader = state.Leader != BrokerId.None ? state.Leader
-                : ElectLeader(trusting, id, view, state.Isr, state.Elr, state.LastKnown);
+            var leader = state.Leader != BrokerId.None ? state.Leader : ElectLeader(trusting, id, view);
             if (silent.Contains(leader)
                 && view.Replicas.Any(r => s.Reach.Heard.Contains(r) && !IsKafka(s, r) && !Complains(s, r, leader)))
                 needed = needed.Add(leader);

@@ -200,10 +200,10 @@ public partial class Controller
     [Rule("CTRL-META-3")]
     protected virtual bool MaySendMetadata(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 
-    /// <summary>Returns whether the controller is allowed to send LeaderAndIsr requests to a broker. A broker that may
-    /// have lost data gets no such requests until the controller has removed it from the affected ISRs.</summary>
+    /// <summary>Returns whether the controller is allowed to send LeaderAndIsr requests to a broker. A broker that has
+    /// restarted or lost data gets none until the controller has removed it from the affected ISRs.</summary>
     [Rule("CTRL-REBOOT-2")]
-    protected virtual bool MayServe(RegisteredBroker broker) => !MayLackRecords(broker);
+    protected virtual bool MayServe(RegisteredBroker broker) => !HasReport(broker);
 
     private Step OnAnswered(ControllerState s, Answered m)
     {
@@ -220,7 +220,7 @@ public partial class Controller
         return request switch
         {
             StopReplica stop => Done(AfterStopReplica(next, m, stop)),
-            LeaderAndIsr sent => Done(NoteLogs(NoteFolders(AfterLeaderAndIsr(next, m), m), sent, m)),
+            LeaderAndIsr sent => NoteLogs(NoteFolders(AfterLeaderAndIsr(next, m), m), sent, m),
             _ => Done(next),
         };
     }

@@ -59,6 +59,7 @@ public partial class Controller(ControllerSettings settings)
     {
         CallDue m => OnTimeout(s, m.Call),
         RetryBroker m => OnRetryBroker(s, m.Broker),
+        ReportsDue m => OnReportsDue(s, m.Broker),
         RebalanceLeaders => OnRebalance(s),
         ProbeRoundEnds => OnProbeRoundEnds(s),
         StandAgain => OnStandAgain(s),

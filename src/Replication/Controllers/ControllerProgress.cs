@@ -49,7 +49,7 @@ public static class ControllerProgress
     [Rule("CTRL-LIVE-6")]
     public static readonly ProgressProperty<MetadataStore> LossReportsAreCleared =
         new("CTRL-LIVE-6", "a broker that has reported lost records is allowed to lead and follow partitions again",
-            store => !store.Entries.Values.Any(node => node.Value is BrokerRegistration { ReportsNoLoss: false }));
+            store => !store.Entries.Values.Any(node => node.Value is BrokerRegistration { IsAdmitted: false }));
 
     [Rule("CTRL-LIVE-7")]
     public static readonly ProgressProperty<(RegistrarState Broker, MetadataNode? Registration)> BrokersRegister =

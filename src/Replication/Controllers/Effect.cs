@@ -100,6 +100,17 @@ public sealed partial record ReportNoCandidate(PartitionId Partition, ImmutableA
     public override string ToString() => $"every replica of {Partition} may lack acknowledged records";
 }
 
+/// <summary>Makes the broker log a warning: partitions have no leader, because too few of their logs are known.
+/// </summary>
+/// <param name="First">The first of these partitions.</param>
+/// <param name="Count">Their number.</param>
+/// <param name="Awaited">Their candidates that aren't live.</param>
+internal sealed partial record ReportMissingLogs(PartitionId First, int Count, BrokerSet Awaited) : Effect
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Count} partitions, such as {First}, wait for the logs of {Awaited}";
+}
+
 /// <summary>Makes the broker log an error: no replica of a partition is intact, so one leads with what it has.
 /// </summary>
 internal sealed partial record ReportIncompleteLeader(PartitionId Partition, BrokerId Leader, LogExtent Log) : Effect

@@ -29,7 +29,7 @@ public sealed partial record ControllerState
     [Rule("CTRL-INV-6")]
     public static readonly Invariant<ControllerState> SuspectBrokersDoNotServe = new("CTRL-INV-6",
         "a broker gets its partitions only after every ISR that counted on its lost data has been corrected",
-        s => s.Outboxes.All(o => o.Value.InFlight is not LeaderAndIsr || s.Brokers[o.Key].Registration.ReportsNoLoss));
+        s => s.Outboxes.All(o => o.Value.InFlight is not LeaderAndIsr || s.Brokers[o.Key].Registration.IsAdmitted));
 
     [Rule("CTRL-INV-7")]
     public static readonly Invariant<ControllerState> OnlyRegisteredBrokersGetRequests = new("CTRL-INV-7",

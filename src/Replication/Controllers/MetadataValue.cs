@@ -73,14 +73,20 @@ public sealed partial record BrokerRegistration(
     [NotInFingerprint("a registration keeps its kind, and no explored world has one of Kafka")]
     public bool IsKafka { get; init; }
 
-    /// <summary>True if this registration contains no report of possible data loss. While this is false, the controller
-    /// doesn't let the broker lead or follow any partition.</summary>
+    /// <summary>Whether the broker has started, and no controller has taken it out of its ISRs since.</summary>
+    /// <remarks>The znode stores this in the extra key <c>restarted</c>.</remarks>
+    internal bool IsRestart { get; init; }
+
+    /// <summary>True if this registration contains no report of possible data loss.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;
+
+    /// <summary>Whether the controller lets the broker lead and follow.</summary>
+    internal bool IsAdmitted => ReportsNoLoss && !IsRestart;
 
     /// <inheritdoc/>
     public override string ToString() =>
         $"broker at {string.Join(',', Endpoints)}{(Rack is null ? "" : $" in rack {Rack}")}"
-            + (TailKept ? "" : ", tail lost")
+            + (IsRestart ? ", restarted" : "") + (TailKept ? "" : ", tail lost")
             + $"{(Lost.IsNone ? "" : $", lost {Lost}")}"
             + (ClearedFor == BrokerEpoch.Unknown ? "" : $", report cleared for broker epoch {ClearedFor}");
 }

@@ -150,6 +150,7 @@ public class Registrar(RegistrarSettings settings)
     {
         var registration = new BrokerRegistration(settings.Endpoints, s.TailKept, settings.Directory, settings.JmxPort)
         {
+            IsRestart = s.IsRestart,
             Lost = LostOf(s),
             Rack = settings.Rack,
         };
@@ -192,6 +193,7 @@ public class Registrar(RegistrarSettings settings)
             Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.OwnFound),
             Epoch = epoch,
             TailKept = registration.TailKept,
+            IsRestart = registration.IsRestart,
             Lost = registration.Lost,
         };
         var marked = MarkTailOnce(registered);

@@ -45,6 +45,9 @@ public sealed partial record RegistrarState(RegistrarPhase Phase, long Session, 
     /// controller has removed this broker from the ISRs of these partitions (CTRL-DISK-1).</summary>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
+    /// <inheritdoc cref="BrokerRegistration.IsRestart"/>
+    internal bool IsRestart { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{Phase} session {Session} broker epoch {Epoch}";
 }

@@ -60,17 +60,20 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     public bool WantsPreferred { get; init; }
 
     /// <summary>The replicas that may be missing acknowledged records. The controller must remove them from the ISR,
-    /// and from the set of replicas that are eligible to become leader.</summary>
+    /// and also from the ELR, unless they have only restarted.</summary>
     public BrokerSet Suspects { get; init; } = BrokerSet.Empty;
 
     /// <summary>The replicas whose disks have lost flushed records. These replicas can become leader only if no replica
     /// is intact, or in an unclean leader election.</summary>
     public BrokerSet Lost { get; init; } = BrokerSet.Empty;
 
-    /// <summary>What the registered replicas have reported of their logs. Empty while any replica is a candidate for
-    /// leader.</summary>
+    /// <summary>What the registered replicas have reported of their logs, while the next leader may depend on that.
+    /// </summary>
     internal ImmutableSortedDictionary<BrokerId, LogExtent> Extents { get; init; } =
         ImmutableSortedDictionary<BrokerId, LogExtent>.Empty;
+
+    /// <summary>The broker whose <see cref="ReportsDue"/> ends the wait for more logs, or None.</summary>
+    internal BrokerId WaitsAfter { get; init; } = BrokerId.None;
 
     /// <summary>The replicas whose last answer has said that their disk is full.</summary>
     internal BrokerSet Full { get; init; } = BrokerSet.Empty;
@@ -90,6 +93,10 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// topic's znode still lists as leftovers.
     /// </summary>
     public BrokerSet Emptied { get; init; } = BrokerSet.Empty;
+
+    internal PartitionView WithoutLogs() => Extents.IsEmpty && WaitsAfter == BrokerId.None
+        ? this
+        : this with { Extents = Extents.Clear(), WaitsAfter = BrokerId.None };
 }
 
 /// <summary>The state of a broker's controller code. This state is only in memory, because each new controller reads
@@ -178,6 +185,11 @@ public sealed partial record ControllerState : IFingerprinted
 
     /// <summary>Whether this broker believes that it is the controller.</summary>
     public bool IsController => Phase is ControllerPhase.Loading or ControllerPhase.Active;
+
+    /// <summary>Returns the suspects of a partition that show no sign of a loss.</summary>
+    internal BrokerSet OnlyRestarted(BrokerSet suspects, BrokerSet lost) =>
+        suspects.IsEmpty ? suspects : BrokerSet.Of(suspects.Except(lost).Where(broker =>
+            Brokers.GetValueOrDefault(broker)?.Registration is { IsRestart: true, TailKept: true }));
 
     /// <inheritdoc/>
     public override string ToString() =>

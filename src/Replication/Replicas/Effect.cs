@@ -34,6 +34,15 @@ public sealed partial record WriteEpoch(LeaderEpoch Epoch, long StartOffset) : R
     public override string ToString() => $"enter epoch {Epoch} at {StartOffset}";
 }
 
+/// <summary>The follower copies its records from the offset <paramref name="From"/> on to files outside its log, and
+/// tells the operator. It is about to cut them, although it knows some to be committed.</summary>
+/// <remarks>The files must be on disk before the next effect begins.</remarks>
+public sealed partial record SetAside(long From) : ReplicaEffect
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"set aside from {From}";
+}
+
 /// <summary>The follower truncates its log to the offset <paramref name="End"/>. Leader epochs that start at this
 /// offset or later are removed too.</summary>
 /// <remarks>The host must not report a flush that began before the truncation.</remarks>
@@ -171,6 +180,13 @@ public sealed partial record AskEpochEnd(BrokerId Leader, LeaderEpoch LeaderEpoc
 public sealed partial record WriteIsr(LeaderEpoch LeaderEpoch, BrokerSet Isr, BrokerSet Elr, int ControllerEpoch,
     int ExpectedVersion, BrokerId Joiner, BrokerEpoch JoinerEpoch) : ReplicaEffect
 {
+    /// <inheritdoc cref="PartitionState.Restarted"/>
+    internal BrokerSet Restarted { get; init; } = BrokerSet.Empty;
+
+    /// <summary>Returns the partition state that this write stores.</summary>
+    internal PartitionState StateOf(BrokerId leader) =>
+        new(leader, LeaderEpoch, Isr, Elr, ControllerEpoch, ExpectedVersion + 1) { Restarted = Restarted };
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"write isr {Isr}{(Elr.IsEmpty ? "" : $" elr {Elr}")} epoch {LeaderEpoch} on v{ExpectedVersion}";

@@ -40,8 +40,23 @@ public partial class Replica
             return new(s, [], Ignored: "not the response to the latest request");
         if (i.Error != ReplicaError.None) return new(s, [new SetAlarm(ReplicaAlarm.Retry)]);
 
-        return s.IsIncomplete ? DropIncomplete(s).Then(StartFetching) : TruncateBy(s, i.End);
+        var spared = SpareCommitted(s, i.End);
+        return spared.Then(s => s.IsIncomplete ? DropIncomplete(s).Then(StartFetching) : TruncateBy(s, i.End));
     }
+
+    /// <summary>A leader of last resort may lack records that this follower knows to be committed. They leave its log,
+    /// but not its disk. The stored high watermark may be old, so the later records stay too.</summary>
+    [Rule("REPL-TRUNC-7")]
+    protected virtual Step SpareCommitted(ReplicaState s, EpochEnd leaderEnd)
+    {
+        if (leaderEnd == EpochEnd.Undefined) return new(s, []);
+        var from = Math.Max(SharedUpTo(s, leaderEnd), s.Log.Start);
+        return new(s, from < s.HighWatermark ? [new SetAside(from)] : []);
+    }
+
+    /// <summary>Two logs can only be the same up to the earlier of their ends of an epoch.</summary>
+    private static long SharedUpTo(ReplicaState s, EpochEnd leaderEnd) =>
+        Math.Min(leaderEnd.EndOffset, s.Log.Epochs.Floor(leaderEnd.Epoch, s.Log.End).EndOffset);
 
     /// <summary>The follower truncates its log to remove records that the leader doesn't have. If the remaining records
     /// might still differ from the leader's, the follower asks the leader for the end offset of an earlier
@@ -51,9 +66,7 @@ public partial class Replica
     {
         if (leaderEnd == EpochEnd.Undefined) return TruncateToCommitted(s);
 
-        // The logs can only be the same up to the earlier of the two ends.
-        var mine = s.Log.Epochs.Floor(leaderEnd.Epoch, s.Log.End);
-        var cut = TruncateTo(s, Math.Min(leaderEnd.EndOffset, mine.EndOffset));
+        var cut = TruncateTo(s, SharedUpTo(s, leaderEnd));
         var last = cut.State.Log.Epochs.Last;
         return last == leaderEnd.Epoch || last == LeaderEpoch.None
             ? cut.Then(StartFetching)

@@ -62,7 +62,10 @@ public partial class Replica
         return new(s with { Lead = s.Lead! with { Change = new(isr, elr, IsUnknown: false) } },
         [
             new WriteIsr(s.Partition!.LeaderEpoch, isr, elr, s.Partition.ControllerEpoch, ExpectedVersion(s),
-                joiner?.Broker ?? BrokerId.None, joiner?.BrokerEpoch ?? BrokerEpoch.Unknown),
+                joiner?.Broker ?? BrokerId.None, joiner?.BrokerEpoch ?? BrokerEpoch.Unknown)
+            {
+                Restarted = s.Partition.Restarted.Intersection(elr),
+            },
         ]);
     }
 
@@ -96,8 +99,9 @@ public partial class Replica
         if (!LeadsInEpoch(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: false } change)
             return new(s, [], Ignored: "no such ISR write is in flight");
 
-        var partition = i.Version > s.Partition!.Version
-            ? s.Partition with { Isr = change.Isr, Elr = change.Elr, Version = i.Version }
+        var restarted = s.Partition!.Restarted.Intersection(change.Elr);
+        var partition = i.Version > s.Partition.Version
+            ? s.Partition with { Isr = change.Isr, Elr = change.Elr, Restarted = restarted, Version = i.Version }
             : s.Partition;
         return FinishIsrChange(s, partition);
     }

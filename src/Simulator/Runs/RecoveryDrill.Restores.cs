@@ -31,23 +31,20 @@ internal sealed partial class RecoveryDrill
         await RestoreAllAsync(Random.Any(both), both, isExact: false);
     }
 
-    /// <summary>
-    /// Restores only the ensemble's data. In half of the runs, the operator skips the manual's step of marking the
-    /// brokers' directories as restored. That is safe only if no broker has missed records and no client connects until
-    /// all brokers run.
-    /// </summary>
+    /// <summary>Restores only the ensemble's data, whose ISRs name a broker that has since missed records. In half of
+    /// the runs, the operator marks the brokers' directories as restored.</summary>
     private async Task RestoreMetadataAsync()
     {
         var (backup, marks) = (await BackUpAsync(), Random.Next(2) == 0);
         await AgeBackupAsync();
-        ServerMachine[] behind = marks ? [Operator.Shuffled(run.Brokers)[0]] : [];
+        ServerMachine[] behind = [Operator.Shuffled(run.Brokers)[0]];
         await StopAsync(behind, "leaves it down");
         await WriteAsync();
         await RestoreAsync(backup, []);
         foreach (var server in behind) server.Outages--;
         foreach (var folder in marks ? run.Brokers.SelectMany(broker => broker.LogDirs) : [])
             folder.Open(Broker.Storage.RestoredFolder.Mark, create: true).Dispose();
-        if (marks) _clients.Start();
+        _clients.Start();
         await StartInTurnAsync(run.Servers);
         await AcceptLossesAsync();
     }

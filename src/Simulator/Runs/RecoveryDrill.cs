@@ -1,3 +1,4 @@
+using Reference.Broker.Storage;
 using Reference.Chaos;
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
@@ -96,9 +97,16 @@ internal sealed partial class RecoveryDrill(ClusterSimulation run, ClusterAccess
 
     private Task AwaitHealthAsync() => Operator.UntilAsync(FindProblemAsync);
 
-    private async Task<string?> FindProblemAsync() => await run.FindProblem()
-        ?? run.Servers.Select(server => server.WhyNotHealthy is { } why ? $"{server.Name} isn't healthy: {why}" : null)
-            .FirstOrDefault(problem => problem is not null);
+    private async Task<string?> FindProblemAsync()
+    {
+        if (await run.FindProblem() is { } problem) return problem;
+        // Whether these records may be missing from their partitions is for ReadBackAsync to say.
+        foreach (var disk in run.Brokers.Select(broker => broker.Disk))
+            foreach (var path in disk.Files.Where(path => SetAsideRecords.NameAsSegment(path) is not null).ToList())
+                disk.Delete(path);
+        return run.Servers.Where(server => server.WhyNotHealthy is not null)
+            .Select(server => $"{server.Name} isn't healthy: {server.WhyNotHealthy}").FirstOrDefault();
+    }
 
     /// <summary>Retries an admin request until it succeeds.</summary>
     private Task AskAsync(Func<AdminClient, Task> ask) => Operator.UntilAsync(() => TryAskAsync(ask));

@@ -70,6 +70,9 @@ public sealed class LeaderAndIsrPartition
     /// ignore.</summary>
     public int[] Elr = [];
 
+    /// <summary>The members of <see cref="Elr"/> that have restarted, in another tagged field of ours.</summary>
+    internal int[] Restarted = [];
+
     /// <summary>1 if the leader must recover after an unclean election (KIP-704). Our leaders need no such
     /// step.</summary>
     public sbyte LeaderRecoveryState;
@@ -88,6 +91,7 @@ public sealed class LeaderAndIsrPartition
         { Bool, m => ref m.IsNew, "1+" },
         { SignedByte, m => ref m.LeaderRecoveryState, "6+" },
         { Array(Int), m => ref m.Elr, "4+", 100 },
+        { Array(Int), m => ref m.Restarted, "4+", 101 },
     };
 }
 
@@ -118,8 +122,8 @@ public sealed class LeaderAndIsrResponse : Message, IMessage<LeaderAndIsrRespons
     public PartitionError[] Partitions = [];
     public LeaderAndIsrTopicResult[] Topics = [];
 
-    /// <summary>The logs of the partitions that have neither a leader nor an ISR, or whose leader epoch is older
-    /// than the replica's. This project adds the field as a tagged field, which other implementations ignore.</summary>
+    /// <summary>The logs of the partitions that have no leader, or whose leader epoch is older than the replica's.
+    /// This project adds the field as a tagged field, which other implementations ignore.</summary>
     internal ReportedLog[] Logs = [];
 
     /// <summary>The partitions whose log directory is full or offline, in another tagged field of ours.</summary>
@@ -162,6 +166,7 @@ internal sealed class ReportedLog
     public bool IsIncomplete;
     public int KnownEpoch;
     public ReportedEpoch[] Epochs = [];
+    public long Committed;
 
     public static Layout<ReportedLog> Layout { get; } = new()
     {
@@ -173,6 +178,7 @@ internal sealed class ReportedLog
         { Bool, m => ref m.IsIncomplete },
         { Int, m => ref m.KnownEpoch },
         { Array(ReportedEpoch.Layout), m => ref m.Epochs },
+        { Long, m => ref m.Committed, "4+", 0 },
     };
 }
 

@@ -122,6 +122,10 @@ public static class ExploredWorlds
             {
                 DiskLosses = 1,
             }, triesTornReads: false) with { IsLong = true },
+        Of("cluster-old-disk",
+            "a partition with real controllers: 2 replicas, min.insync.replicas=2, 1 controller, 1 record, 2 killed "
+            + "brokers, 1 disk that comes back older",
+            ClusterWorlds.WithOldDisk()),
         Of("cluster-notes",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 record, 1 killed broker, leaders leave "
             + "notes of ISR changes",

@@ -25,7 +25,8 @@ internal static class LimitsText
             (s.Partition.Records, "record"), Crashes(s.Partition), (s.Expiries, "expired session"),
             (s.Breaks, "broken connection"), (s.Deletions, "deleted topic"),
             (s.ControllerRemovals, "forced controller election"),
-            (s.Forgeries, "forged request"), (s.DiskLosses, "damaged disk"), (s.Reassignments, "reassignment"));
+            (s.Forgeries, "forged request"), (s.DiskLosses, s.HasOldDisks ? "old disk" : "damaged disk"),
+            (s.Reassignments, "reassignment"));
 
     public static string Of(GroupSetup s) =>
         $"a consumer group: {s.Members} members, {Count(s.Partitions, "partition")}" + AtMost(

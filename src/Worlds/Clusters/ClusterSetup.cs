@@ -33,6 +33,10 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>The maximum number of times that the disk of a stopped broker loses records in one run.</summary>
     public int DiskLosses { get; init; }
 
+    /// <summary>Whether such a disk comes back older, without any sign of that. Only then do brokers report their
+    /// restarts, as servers always do.</summary>
+    internal bool HasOldDisks { get; init; }
+
     /// <summary>The maximum number of times that an operator asks to move the partition, or cancels, in one
     /// run.</summary>
     public int Reassignments { get; init; }

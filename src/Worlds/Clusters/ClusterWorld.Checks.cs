@@ -124,7 +124,7 @@ public sealed partial record ClusterWorld
             broken = _caches.BrokerChecks.Of(_brokers[i].Number, _store.Number, i,
                 static at => at.World.CheckBroker(at.i), (World: this, i));
             var own = RegistrationOf(i);
-            var isTrusted = own?.Value is BrokerRegistration { ReportsNoLoss: true } && own.Owner == Broker(i).Session;
+            var isTrusted = own?.Value is BrokerRegistration { IsAdmitted: true } && own.Owner == Broker(i).Session;
             if (broken is null && isTrusted
                 && _replicas.Ask(i, static (r, i) => r.Stored.Isr.Contains(Id(i)) && MissingIn(r, i) is not null))
                 broken = Check(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,

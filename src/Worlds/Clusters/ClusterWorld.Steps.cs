@@ -162,14 +162,16 @@ public sealed partial record ClusterWorld
         };
         var started = ClusterBroker.Start(Broker(i).Registration.Cluster, keptTail,
             isIncomplete ? new([Partition]) : null);
-        return world.With(i, started).OpenSession(i);
+        var registration = started.Registration with { IsRestart = _setup.HasOldDisks };
+        return world.With(i, started with { Registration = registration }).OpenSession(i);
     }
 
     /// <summary>The disk of a stopped broker loses all records except the first <c>kept</c> ones.</summary>
     private ClusterWorld LoseRecords(int i, int kept)
     {
         FormattableString line = $"the disk of {i + 1} keeps {kept} of {RecordsOf(i)} records";
-        var replicas = _replicas.Do((i, kept), static (r, loss) => r.LoseRecords(loss.i, loss.kept));
+        var replicas = _replicas.Do((i, kept, _setup.HasOldDisks),
+            static (r, loss) => r.LoseRecords(loss.i, loss.kept, isNoticed: !loss.HasOldDisks));
         return this with { _replicas = replicas, _trail = TrailWith(line), _reached = _reached | Goal(8) };
     }
 
@@ -345,7 +347,11 @@ public sealed partial record ClusterWorld
                 foreach (var order in m.Partitions)
                 {
                     var input = new LeaderAndIsrReceived(order.State, BrokerSet.Of(order.Replicas), 0);
-                    answers.Add(new(order.Partition, world.StepReplica(i, input, out world)));
+                    var result = world.StepReplica(i, input, out world);
+                    var log = result == ErrorCode.None && LeaderChoice.NeedsLogs(order.State)
+                        ? world._replicas.Ask(i, static (r, i) => LogExtent.Of(r.Broker(i).State))
+                        : null;
+                    answers.Add(new(order.Partition, result) { Extent = log });
                 }
                 break;
             case StopReplica m:

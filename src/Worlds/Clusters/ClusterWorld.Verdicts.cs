@@ -36,7 +36,7 @@ public sealed partial record ClusterWorld
     private static Verdict ExplainController(string invariant, int me, ControllerState s)
     {
         var decided = s.Writes.OfType<ChangeLeaders>().SelectMany(write => write.Changes).Select(c => c.State);
-        var suspects = s.Brokers.Values.Where(broker => !broker.Registration.ReportsNoLoss).Select(broker => broker.Id);
+        var suspects = s.Brokers.Values.Where(broker => !broker.Registration.IsAdmitted).Select(broker => broker.Id);
         var doubt = new Evidence($"{Words.Capital(suspects.FullNames())} may have lost records.",
             "The controller knows this.", suspects.FirstOrDefault().Value);
         var known = new Evidence($"The controller knows the registrations of {s.Brokers.Keys.FullNames()}.", "", me);

@@ -143,7 +143,11 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>, IDiffersFromSe
     private bool Narrates => _setup.Partition.Narrates;
 
     IEnumerable<string> IDiffersFromServers.Differences =>
-        [Omitted.Probes, Omitted.LeaderRebalance, .. Omitted.If(!_setup.ReadsOneByOne, Omitted.TornReads)];
+    [
+        Omitted.Probes, Omitted.LeaderRebalance,
+        .. Omitted.If(_setup.Partition.Crashes > 0 && !_setup.HasOldDisks, Omitted.Restarts),
+        .. Omitted.If(!_setup.ReadsOneByOne, Omitted.TornReads),
+    ];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -20,6 +20,15 @@ public static class ClusterWorlds
         return new(chosen, partition with { OnlyKills = onlyKills }, controllers, expiries, breaks);
     }
 
+    /// <summary>Returns the settings of a cluster in which both replicas may restart, one of them with an older disk.
+    /// </summary>
+    internal static ClusterSetup WithOldDisk(Rules? rules = null) =>
+        Cluster(rules, brokers: 2, controllers: 1, crashes: 2, expiries: 0, onlyKills: true) with
+        {
+            DiskLosses = 1,
+            HasOldDisks = true,
+        };
+
     /// <summary>Returns the settings of a cluster in which an operator moves the partition from its first replicas to
     /// a target. With more than one request, the operator may also cancel.</summary>
     public static ClusterSetup Moving(this ClusterSetup cluster, int[] from, int[] to, int requests = 1) => cluster with

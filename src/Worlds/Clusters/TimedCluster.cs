@@ -108,7 +108,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFrom
 
     IEnumerable<string> IDiffersFromServers.Differences =>
     [
-        .. Omitted.If(!Setup.Rebalances, Omitted.LeaderRebalance), Omitted.TornReads,
+        .. Omitted.If(!Setup.Rebalances, Omitted.LeaderRebalance), Omitted.Restarts, Omitted.TornReads,
         .. Omitted.If(_cores.Reduced, Omitted.SomeOrders),
     ];
 

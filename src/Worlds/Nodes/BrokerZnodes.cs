@@ -17,7 +17,7 @@ internal static class BrokerZnodes
 
     public static SetEntry IsrWrite(PartitionId partition, BrokerId leader, WriteIsr w) => new(
         MetadataKey.Partition(partition),
-        new PartitionEntry(new(leader, w.LeaderEpoch, w.Isr, w.Elr, w.ControllerEpoch, w.ExpectedVersion + 1)),
+        new PartitionEntry(w.StateOf(leader)),
         w.ExpectedVersion);
 
     /// <summary>The note by which a leader tells the controller that it has changed an ISR.</summary>

@@ -85,7 +85,7 @@ internal sealed class ControllerStep(Controller core, ControllerNode node, Input
             case AnswerIsrs e: ToClients = ToClients.Add((e.Call, e)); break;
             case AnswerProducerIds e: ToClients = ToClients.Add((e.Call, e)); break;
             case Activate or CannotElect or ReportNoCandidate or ReportIncompleteLeader or ReportRefusedMove
-                or ReportUnreached:
+                or ReportMissingLogs or ReportUnreached:
                 ToOperator = ToOperator.Add(effect);
                 break;
             default: { }        // compiles only if no case is missing

@@ -78,6 +78,7 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
                 throw new InvalidOperationException("the replica appends more records than it has fetched");
             case AppendFetched e: Disk = Disk.AddAll(arriving?.Take((int)(e.End - e.From)) ?? [], e.End); break;
             case WriteEpoch e: Disk = Disk.Enter(new(e.Epoch, e.StartOffset)); break;
+            case SetAside: break;       // No world reads those files.
             case Truncate e: Cut(Disk.LoseFrom(e.End) with { Epochs = Disk.EpochsBelow(e.End) }); break;
             case TruncateFully e: Cut(Disk.RestartAt(e.Start)); break;
             case DeleteLog:

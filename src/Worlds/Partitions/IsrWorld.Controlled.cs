@@ -48,16 +48,20 @@ public sealed partial record IsrWorld
         With(i, Broker(i) with { IsUp = true, IsRegistered = false, BrokerEpoch = BrokerEpoch.Unknown.Value }, "");
 
     /// <summary>The disk of a stopped broker loses all records except the first <c>kept</c> ones.</summary>
-    internal IsrWorld LoseRecords(int i, int kept)
+    /// <param name="i">The broker's index.</param>
+    /// <param name="kept">The number of records that stay.</param>
+    /// <param name="isNoticed">If false, the disk is as it was when it had only these records.</param>
+    internal IsrWorld LoseRecords(int i, int kept, bool isNoticed)
     {
         var broker = Broker(i);
         var log = broker.State.Log with
         {
+            Epochs = isNoticed ? broker.State.Log.Epochs : broker.State.Log.Epochs.TruncateTo(kept),
             End = kept,
             Flushed = Math.Min(kept, broker.State.Log.Flushed),
             CheckpointedHighWatermark = Math.Min(kept, broker.State.HighWatermark),
         };
-        var state = Setup.Replicas[i].Recover(log, broker.State.Settings, broker.KeptTail, isIncomplete: true);
+        var state = Setup.Replicas[i].Recover(log, broker.State.Settings, broker.KeptTail, isIncomplete: isNoticed);
         return With(i, broker.Keeping(kept) with
         {
             State = state with { Log = state.Log with { CheckpointedHighWatermark = 0 } },

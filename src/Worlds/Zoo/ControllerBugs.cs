@@ -96,3 +96,22 @@ internal class NewPartitionWithoutElr(ControllerSettings settings) : Controller(
     protected override PartitionState? WithFirstElr(
         ControllerState s, PartitionId id, PartitionView view, PartitionState first) => first;
 }
+
+/// <summary>Bug E36: a broker that restarts without any sign of a loss keeps its place in the ISR. If its disk is older
+/// than it was, it can lead, and the intact replicas cut their logs.</summary>
+/// <remarks>Source: Kafka's brokers, after a clean shutdown.</remarks>
+internal class RestartedBrokerTrusted(ControllerSettings settings) : Controller(settings), IModelExempt
+{
+    protected override bool HasRestarted(RegisteredBroker broker) => false;
+}
+
+/// <summary>Bug E37: when all candidates have restarted, the first that is live leads, whatever its log has.</summary>
+/// <remarks>Source: Kafka's election of the last known leader (KIP-966).</remarks>
+internal class LogsNotCompared(ControllerSettings settings) : Controller(settings), IModelExempt
+{
+    protected override BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view)
+    {
+        var (leader, choice) = (base.ElectLeader(s, id, view), ChoiceFor(s, id, view));
+        return leader != BrokerId.None ? leader : choice.Live.FirstOrDefault(choice.Candidates.Contains, BrokerId.None);
+    }
+}

@@ -141,6 +141,11 @@ public static partial class ZooBugs
             [typeof(IdleLeaderStays)], TimedClusterWorlds.LostLeader, ByExplorer, "CTRL-TIME-1"),
         new("E35", "CTRL-REACH-6", "Rebalancing returns a partition to a broker that its followers don't reach.",
             [typeof(RebalancesToUnreached)], TimedClusterWorlds.Rebalancing, ByExplorer, "CTRL-TIME-1"),
+        new("E36", "CTRL-REBOOT-5", "A broker that restarts with an older disk stays in the ISR.",
+            [typeof(RestartedBrokerTrusted)], Entries.Cluster("cluster-old-disk", WithOldDisk), ByExplorer,
+            "CTRL-INV-13"),
+        new("E37", "CTRL-LEAD-4", "After all replicas have restarted, the first one leads, whatever its log has.",
+            [typeof(LogsNotCompared)], Entries.Cluster("cluster-old-disk", WithOldDisk), ByExplorer, "CTRL-INV-13"),
     ];
 
     private static ZooBug[] Groups() =>

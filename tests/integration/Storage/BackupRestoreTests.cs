@@ -35,15 +35,27 @@ public sealed class BackupRestoreTests : ConfiguredCluster
             line => line.Contains("broker 1 leads with what it has: start offset 0 and end offset 4"));
     }
 
-    [Fact, Trait("Rule", "CTRL-DISK-2")]
-    public async Task A_sole_replica_becomes_leader_despite_a_missing_middle_segment()
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "CTRL-LEAD-4")]
+    public async Task A_sole_replica_with_an_emptied_middle_segment_waits_for_the_file_or_for_ElectLeaders(bool returns)
     {
         await Fill(1);
-        RemoveSegments(1, 2);
+        var segment = Folder.At($"1/t-0/{2:D20}.log");
+        var bytes = File.ReadAllBytes(segment);
+        File.WriteAllBytes(segment, []);
+        var broker = await StartWithoutLeader();
 
-        Assert.Equal(Records, await NextOffset(await Start(1)));
+        if (returns)
+        {
+            await Stop(1);
+            File.WriteAllBytes(segment, bytes);
+            broker = await Start(1);
+        }
+        else await AcceptLoss();
 
-        Assert.Contains(_warnings, line => line.Contains("and a gap below 3"));
+        Assert.Equal(Records, await NextOffset(broker));
+        using var fetched = await broker.Send(Apis.Fetch, FetchOf("t", offset: 2));
+        Assert.Equal(returns ? 2 : 3, new RecordBatch(fetched.Topics[0].Partitions[0].Records.Memory.Span).BaseOffset);
+        Assert.Equal(!returns, _warnings.Any(line => line.Contains("and a gap below 3")));
     }
 
     [Fact, Trait("Rule", "CTRL-DISK-2")]
@@ -74,11 +86,8 @@ public sealed class BackupRestoreTests : ConfiguredCluster
             (await PartsOf(1).Controller.StateAsync()).Partitions.Values.Single().Extents.Count == 3);
         Assert.Equal(-1, (await Describe(first, "t")).Partitions[0].LeaderId);
 
-        var command = _warnings.Last(line => line.Contains("t-0 has no leader")).Split("run: reference ")[1];
-        var ran = await Clients.Installed.Run(Commands.ClusterProcess.OwnProgram, "",
-            command.Replace("HOST:PORT", $"127.0.0.1:{PortOf(1)}").Split(' '));
+        await AcceptLoss();
 
-        Assert.Equal(0, ran.ExitCode);
         await UntilLeader(third, "t", 3);
         Assert.Equal(5, await NextOffset(third));
     }
@@ -176,6 +185,16 @@ public sealed class BackupRestoreTests : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "LOG-DIR-9"), Trait("Tier", "Full")]
+    public async Task A_killed_brokers_log_dir_serves_from_another_disk_while_the_other_replica_is_dead()
+    {
+        await Fill(1, 2);
+
+        await Shell("rm 1/.kafka_cleanshutdown && cp -a 1 new && rm -r 1 && mv new 1");
+
+        Assert.Equal(Records, await NextOffset(await Start(1)));
+    }
+
+    [Fact, Trait("Rule", "LOG-DIR-9"), Trait("Tier", "Full")]
     public async Task Moving_a_stopped_brokers_log_dir_to_another_disk_is_not_mistaken_for_a_restore()
     {
         await Fill(1, 2);
@@ -194,7 +213,10 @@ public sealed class BackupRestoreTests : ConfiguredCluster
         await Shell(@"touch 1/.restored && sed -i -E 's/^([0-9]{20}) [0-9]{20}(.)[0-9]{10}/\1 " + new string('0', 20)
             + @"\20000000001/' 1/log-ledger");
 
-        Assert.Equal(Records, await NextOffset(await Start(1)));
+        var broker = await StartWithoutLeader();
+        await AcceptLoss();
+
+        Assert.Equal(Records, await NextOffset(broker));
     }
 
     [Theory, InlineData(2, 200), InlineData(2, 4), InlineData(5, 200), Trait("Rule", "LOG-DIR-9")]
@@ -240,7 +262,7 @@ public sealed class BackupRestoreTests : ConfiguredCluster
         await Fill(1);
         RestoreWithBaseOffset(2, 200);
 
-        await UntilLeader(await Start(1, Compacted), "t", 1);
+        await StartWithoutLeader(Compacted);
 
         Assert.Contains(_warnings, line => line.Contains("t-0: records are missing"));
         Assert.Equal(Records - 1, new DirectoryInfo(Folder.At("1/t-0")).GetFiles("*.log").Count(log => log.Length > 0));
@@ -257,6 +279,24 @@ public sealed class BackupRestoreTests : ConfiguredCluster
         File.WriteAllText(Folder.At("1/.restored"), "");
 
         Assert.Equal(Records, await NextOffset(await Start(1)));
+    }
+
+    private async Task<KafkaConnection> StartWithoutLeader(params string[] lines)
+    {
+        var broker = await Start(1, lines);
+        await Until(async () => (await PartsOf(1).Controller.StateAsync()).Partitions.Values.Single()
+            is { Extents.Count: 1, IsWriting: false });
+        await UntilLeader(broker, "t", -1);
+        return broker;
+    }
+
+    /// <summary>Runs the command that the controller has logged.</summary>
+    private async Task AcceptLoss()
+    {
+        var command = _warnings.Last(line => line.Contains("t-0 has no leader")).Split("run: reference ")[1];
+        var ran = await Clients.Installed.Run(Commands.ClusterProcess.OwnProgram, "",
+            command.Replace("HOST:PORT", $"127.0.0.1:{PortOf(1)}").Split(' '));
+        Assert.Equal(0, ran.ExitCode);
     }
 
     private async Task Shell(string commands) =>

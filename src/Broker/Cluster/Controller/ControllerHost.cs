@@ -168,6 +168,12 @@ public sealed partial class ControllerHost
                 + "old ones. Check the network between the brokers", report.Stuck);
     }
 
+    private void Report(ReportMissingLogs report) =>
+        _log.LogWarning("{Count} partitions have no leader, such as {Partition}. Their running replicas have restarted, "
+            + "and too few logs are known to rule out an old disk. Start the brokers {Brokers}. If they are gone for "
+            + "good, accept a possible loss with: reference leader-election --bootstrap-server HOST:PORT "
+            + "--election-type unclean --all-topic-partitions", report.Count, report.First, $"{report.Awaited}");
+
     private void Report(ReportNoCandidate report) =>
         _log.LogError("{Partition} has no leader, because each of its replicas [{Replicas}] may lack acknowledged "
             + "records, or the ensemble's data is older than their logs. {Outlook} {Advice}",
@@ -175,7 +181,7 @@ public sealed partial class ControllerHost
             "Once all replicas run, one whose log contains all the others takes over, unless "
             + (report.Partition.Topic == Settings.InternalTopics.TransactionState
                 ? "one has lost records. After such a loss, look for hanging transactions."
-                : "a log is gone."),
+                : "a log is gone, or the best one has a gap."),
             "If it stays without a leader, restore the files or accept the loss. To restore them, stop their broker, "
             + $"copy the folder {report.Partition} back into its log.dirs, and start it. To accept the loss, don't set "
             + "unclean.leader.election.enable, which takes the first replica that starts. Start all that you can, "
@@ -223,6 +229,9 @@ public sealed partial class ControllerHost
                     report.Refusal.Message);
                 break;
             case ReportNoCandidate report:
+                Report(report);
+                break;
+            case ReportMissingLogs report:
                 Report(report);
                 break;
             case ReportIncompleteLeader report:

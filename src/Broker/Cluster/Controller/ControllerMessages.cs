@@ -31,6 +31,7 @@ public static class ControllerMessages
                 LeaderEpoch = p.State.LeaderEpoch.Value,
                 Isr = IdsOf(p.State.Isr),
                 Elr = IdsOf(p.State.Elr),
+                Restarted = IdsOf(p.State.Restarted),
                 ZkVersion = p.State.Version,
                 Replicas = IdsOf(p.Replicas),
                 IsNew = p.IsNew,
@@ -174,7 +175,10 @@ public static class ControllerMessages
 
     private static LogExtent ExtentOf(ReportedLog log) => new(log.Start, log.End,
         log.Epochs.Aggregate(LeaderEpochs.Empty, (all, next) => all.Enter(new(next.Epoch), next.StartOffset)),
-        log.LostBelow, log.IsIncomplete, new(log.KnownEpoch));
+        log.LostBelow, log.IsIncomplete, new(log.KnownEpoch))
+    {
+        Committed = log.Committed,
+    };
 
     private static PartitionOrder Outline(string topic, Guid id, int index, int leader) =>
         new(new(topic, index), new(new(leader), LeaderEpoch.None, [], [], 0, 0), [], IsNew: false)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Replication;
@@ -43,14 +42,6 @@ internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> re
         _watchLoop.WakeUp();
         return _entered.Task;
     }
-
-    /// <summary>Returns the broker epoch that this broker last stored in <c>/brokers/known</c>, or −1.</summary>
-    public static Task<long> ReadOwnEpochAsync(BrokerCluster cluster) => cluster.Retry(async client =>
-    {
-        if (await client.ExistsAsync(Path).ConfigureAwait(false) is null) return -1;
-        var stored = Parse((await client.GetDataAsync(Path).ConfigureAwait(false)).Data, NullLogger.Instance);
-        return stored?.Vouched.GetValueOrDefault(cluster.Self, -1) ?? -1;
-    });
 
     private async Task<bool> UpdateAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
     {

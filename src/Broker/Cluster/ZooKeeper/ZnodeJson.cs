@@ -9,9 +9,9 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Cluster;
 
 /// <summary>Converts the data of znodes to and from the JSON format of Kafka.</summary>
-/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>tail_kept</c>, <c>directory</c>, <c>lost</c>,
-/// <c>cleared_for</c>, <c>original_replicas</c> and <c>leftover_replicas</c> don't exist in Kafka. They are left out if
-/// they have their default values.</remarks>
+/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>restarted</c>, <c>tail_kept</c>, <c>directory</c>,
+/// <c>lost</c>, <c>cleared_for</c>, <c>original_replicas</c> and <c>leftover_replicas</c> don't exist in Kafka. They are
+/// left out if they have their default values.</remarks>
 public static partial class ZnodeJson
 {
     /// <summary>
@@ -133,6 +133,7 @@ public static partial class ZnodeJson
             LastKnown = json.TryGetProperty("last_known_elr", out var lastKnown)
                 ? BrokerSet.Of(Brokers(lastKnown))
                 : BrokerSet.Empty,
+            Restarted = json.TryGetProperty("restarted", out var some) ? BrokerSet.Of(Brokers(some)) : BrokerSet.Empty,
         }),
         MetadataKind.IsrChange or MetadataKind.PreferredElection => new PartitionList(
             [.. json.GetProperty("partitions").EnumerateArray().Select(p =>
@@ -155,6 +156,7 @@ public static partial class ZnodeJson
         w.WriteString("timestamp", Text(registration.TimestampMs));
         w.WriteNumber("port", plain?.Port ?? -1);
         w.WriteNumber("version", OurRegistrations);
+        if (registration.IsRestart) w.WriteBoolean("restarted", true);
         if (!registration.TailKept) w.WriteBoolean("tail_kept", false);
         if (registration.Directory.Length > 0) w.WriteString("directory", registration.Directory);
         if (!registration.Lost.IsNone) WriteLost(w, registration.Lost);
@@ -198,6 +200,7 @@ public static partial class ZnodeJson
                 ? ms
                 : 0)
         {
+            IsRestart = json.TryGetProperty("restarted", out var restarted) && restarted.GetBoolean(),
             Lost = json.TryGetProperty("lost", out var lost) ? ReadLost(lost) : LostLogs.None,
             ClearedFor = json.TryGetProperty("cleared_for", out var epoch)
                 ? new(epoch.GetInt64())
@@ -228,6 +231,7 @@ public static partial class ZnodeJson
         w.WriteNumber("leader_epoch", state.LeaderEpoch.Value);
         WriteBrokers(w, "isr", state.Isr);
         if (!state.Elr.IsEmpty) WriteBrokers(w, "elr", state.Elr);
+        if (!state.Restarted.IsEmpty) WriteBrokers(w, "restarted", state.Restarted);
         if (!state.LastKnown.IsEmpty) WriteBrokers(w, "last_known_elr", state.LastKnown);
     }
 

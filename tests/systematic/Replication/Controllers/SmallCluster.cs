@@ -25,6 +25,9 @@ public sealed class SmallCluster
         for (var id = 1; id <= brokers; id++) Nodes.Add(new(id), new Node(new(id)));
     }
 
+    private static LogExtent EmptyLog =>
+        new(0, 0, Reference.Replication.Replicas.LeaderEpochs.Empty, 0, IsIncomplete: false, LeaderEpoch.None);
+
     public MetadataStore Store { get; private set; } = MetadataStore.Empty;
 
     public SortedDictionary<BrokerId, Node> Nodes { get; } = [];
@@ -85,7 +88,7 @@ public sealed class SmallCluster
     public TopicAssignment AssignmentOf(string topic) =>
         (TopicAssignment)Store.Read(MetadataKey.Topic(topic)).Node!.Value;
 
-    public void Start(BrokerId id, bool tailKept = true, LostLogs? lost = null)
+    public void Start(BrokerId id, bool tailKept = true, LostLogs? lost = null, bool reportsRestart = false)
     {
         var node = Nodes[id];
         node.IsUp = true;
@@ -94,7 +97,8 @@ public sealed class SmallCluster
         node.Host = ControllerNode.Started;
         node.Registrar = new(new(id, [new("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9090 + id.Value)],
             $"folder-{id}", $"cluster-of-{id}", 10_000));
-        node.RegistrarHost = RegistrarNode.Start(node.RegistrarHost.Cluster, tailKept, lost);
+        var started = RegistrarNode.Start(node.RegistrarHost.Cluster, tailKept, lost);
+        node.RegistrarHost = started with { State = started.State with { IsRestart = reportsRestart } };
         node.Seen = ControllerSeen.None;
         // A restarted broker doesn't know its previous session.
         if (Store.Sessions.Contains(node.Session)) node.OldSessions.Add(node.Session);
@@ -352,7 +356,8 @@ public sealed class SmallCluster
                     var refused = CheckEpoch(broker, order.Partition, order.State.LeaderEpoch);
                     answers.Add(new(order.Partition, refused)
                     {
-                        Extent = order.State.Isr.IsEmpty ? broker.Log : null,
+                        Extent = order.State.Leader != BrokerId.None ? null
+                            : broker.Log ?? (order.State.LastKnown.Contains(broker.Id) ? EmptyLog : null),
                         Folder = broker.Folder,
                     });
                     if (refused != ErrorCode.None) continue;

@@ -31,6 +31,16 @@ public class ReplicaFollowerTests
         Assert.False(following.State.IsIncomplete);
     }
 
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "REPL-TRUNC-7")]
+    public void A_follower_sets_committed_records_aside_before_it_cuts_them(bool isIncomplete)
+    {
+        var asking = Rules.Recover(Log(5, At(1, 0)) with { CheckpointedHighWatermark = 3 }, MinTwo, true, isIncomplete)
+            .After(new LeaderAndIsrReceived(State(2, 3, [new(2)]), All, 1000));
+
+        Assert.Equal(new SetAside(2), asking.Take(End(1, 1, 2)).Effects[0]);
+        Assert.DoesNotContain(asking.Take(End(1, 1, 3)).Effects, effect => effect is SetAside);
+    }
+
     [Fact, Trait("Rule", "REPL-DISK-1")]
     public void A_follower_that_has_lost_its_whole_log_stays_incomplete_until_its_leader_answers()
     {
@@ -87,7 +97,7 @@ public class ReplicaFollowerTests
     public void A_truncation_also_lowers_the_high_watermark()
     {
         var step = Truncating(log: Log(5, At(1, 0)) with { CheckpointedHighWatermark = 4 }).Take(End(1, 1, 3));
-        Assert.Equal([new CheckpointHighWatermark(3), new Truncate(3), new Fetch(new(2), new(3), 3)],
+        Assert.Equal([new SetAside(3), new CheckpointHighWatermark(3), new Truncate(3), new Fetch(new(2), new(3), 3)],
             step.Effects.ToArray());
         Assert.Equal((3L, 3L, 3L),
             (step.State.HighWatermark, step.State.Log.CheckpointedHighWatermark, step.State.Log.Flushed));

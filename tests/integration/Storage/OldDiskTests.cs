@@ -1,0 +1,133 @@
+using Reference.Broker.Storage;
+using Reference.Clients.Kafka;
+using Reference.Integration.Configuration;
+using Reference.Integration.Ensemble;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Integration.Storage;
+
+/// <summary>Tests brokers whose disks come back older than they were, without any sign of that.</summary>
+public sealed class OldDiskTests : ConfiguredCluster
+{
+    private readonly Warnings _warnings = new();
+
+    public OldDiskTests() => Loggers = _warnings;
+
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "CTRL-REBOOT-5"), Trait("Rule", "CTRL-LEAD-11")]
+    public async Task A_folder_that_is_put_back_does_not_lead_with_its_old_log(bool isFromBeforeTheTopic)
+    {
+        var first = await StartAll(1, 2, 3);
+        if (isFromBeforeTheTopic) Copy("1", "backup");
+        await Create(first, "t", [1, 2, 3], "min.insync.replicas=2");
+        await Write(first, 0, 10);
+        if (!isFromBeforeTheTopic) Copy("1", "backup");
+        await Write(first, 10, 100);
+        await StopAll(3, 2, 1);
+
+        Copy("backup", "1");
+        await StartAll(1, 2, 3);
+
+        await Write(await LeaderWithIsrOf(3), 100, 101);
+        Assert.Equal(3, Enumerable.Range(1, 3).Count(id => SegmentOf(id).SequenceEqual(SegmentOf(2))));
+        Assert.Empty(Directory.GetFiles(Folder.Path, "*.set-aside", SearchOption.AllDirectories));
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-11")]
+    public async Task A_replica_that_has_left_the_ISR_does_not_lead_after_only_the_ensemble_is_restored()
+    {
+        var first = await StartAll(1, 2, 3);
+        await Create(first, "t", [1, 2, 3], "min.insync.replicas=2");
+        await Write(first, 0, 10);
+        Copy("ensemble", "backup");
+        await Stop(1);
+        await Write(await LeaderWithIsrOf(2, ask: 2), 10, 100);
+        await StopAll(3, 2);
+
+        await RestartEnsemble(() => Copy("backup", "ensemble"));
+        await StartAll(1, 2, 3);
+
+        await Write(await LeaderWithIsrOf(3), 100, 101);
+        Assert.Equal(3, Enumerable.Range(1, 3).Count(id => SegmentOf(id).SequenceEqual(SegmentOf(2))));
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-11"), Trait("Rule", "REPL-TRUNC-7"), Trait("Tier", "Full")]
+    public async Task Committed_records_that_an_unclean_election_gives_up_stay_in_a_file_that_dump_log_reads()
+    {
+        var first = await StartAll(1, 2);
+        await Create(first, "t", [1, 2], "min.insync.replicas=2");
+        await Write(first, 0, 10);
+        Copy("1", "backup");
+        await Write(first, 10, 20);
+        await Until(async () =>
+            (await PartsOf(2).Partitions.SnapshotAsync()).Partitions.Single().State.HighWatermark == 20);
+        await StopAll(2, 1);
+        Copy("backup", "1");
+        first = await Start(1);
+        await Until(() => Task.FromResult(_warnings.Any(line => line.Contains("Start the brokers [2]"))));
+        var command = _warnings.Last(line => line.Contains("Start the brokers")).Split("with: reference ")[1];
+        var ran = await Clients.Installed.Run(Commands.ClusterProcess.OwnProgram, "",
+            command.Replace("HOST:PORT", $"127.0.0.1:{PortOf(1)}").Split(' '));
+        Assert.Equal(0, ran.ExitCode);
+
+        await Start(2);
+        await Write(await LeaderWithIsrOf(2), 10, 11);
+
+        var file = Assert.Single(Directory.GetFiles(Folder.At("2"), "*.set-aside"));
+        var dumped = new StringWriter();
+        new LogDump(dumped, new(Records: true, Contents: true, Offsets: false)).Dump(file);
+        Assert.Equal(Enumerable.Range(10, 10), Enumerable.Range(0, 20).Where(n => $"{dumped}".Contains($"<{n}>")));
+        Assert.Contains(_warnings, line => line.Contains(file));
+        await Stop(2);
+        await Start(2);
+        Assert.Contains(file, WhyNotHealthy(2));
+        File.Delete(file);
+        Assert.Null(WhyNotHealthy(2));
+    }
+
+    private async Task<KafkaConnection> StartAll(params int[] ids)
+    {
+        foreach (var id in ids) await Start(id);
+        return await Connect(ids[0]);
+    }
+
+    private async Task StopAll(params int[] ids)
+    {
+        foreach (var id in ids) await Stop(id);
+    }
+
+    private async Task<KafkaConnection> LeaderWithIsrOf(int size, int ask = 1)
+    {
+        var (broker, leader) = (await Connect(ask), -1);
+        await Until(async () => (await Describe(broker, "t")).Partitions is [var only] && only.Isr.Length == size
+            && (leader = only.LeaderId) >= 0);
+        return await Connect(leader);
+    }
+
+    private async Task Write(KafkaConnection leader, int from, int upTo)
+    {
+        for (var offset = from; offset < upTo; offset++)
+        {
+            var (batch, result) = (Batches.Of(0, 0, Clock.WallMs, $"<{offset}>"), new ProducePartitionResult());
+            await Until(async () => (result = await Produce(leader, "t", batch)).Error == ErrorCode.None);
+            Assert.Equal(offset, result.BaseOffset);
+        }
+    }
+
+    private byte[] SegmentOf(int broker) => File.ReadAllBytes(Folder.At($"{broker}/t-0/{0:D20}.log"));
+
+    /// <summary>Copies an idle server's folder as <c>cp -r</c> does, which keeps no times.</summary>
+    private void Copy(string from, string to)
+    {
+        if (Directory.Exists(Folder.At(to))) Directory.Delete(Folder.At(to), recursive: true);
+        foreach (var file in Directory.GetFiles(Folder.At(from), "*", SearchOption.AllDirectories))
+        {
+            if (Path.GetFileName(file) is "lock" or ".lock" || Path.GetExtension(file) is ".tmp") continue;
+            var target = Path.Combine(Folder.At(to), Path.GetRelativePath(Folder.At(from), file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            using var source = File.Open(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            using var copy = File.Create(target);
+            source.CopyTo(copy);
+        }
+    }
+}
