@@ -286,7 +286,7 @@ internal sealed class ScenarioCluster
         ZooKeeperConnectionTimeoutMs = 10 * RecoveryMs,
         CheckInvariants = true,
         MinInsyncReplicas = 2,
-        LogFlushIntervalMessages = BrokersFlush ? 1 : long.MaxValue,
+        LogFlushIntervalMessages = BrokersFlush ? null : long.MaxValue,
         ReplicaLagTimeMaxMs = LagMs,
         ReplicaFetchWaitMaxMs = LagMs / 3,
         OffsetsTopicNumPartitions = 1,

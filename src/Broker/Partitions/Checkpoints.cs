@@ -10,6 +10,10 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
 
     private bool _highWatermarksDirty, _recoveryPointsDirty, _isPaused, _hasFlushed, _waitsAfterFlush;
 
+    /// <summary>What waits for a directory's next write of its logs' start offsets.</summary>
+    private readonly Dictionary<FolderWorker, List<Action>> _awaitingStarts = [];
+    private readonly HashSet<FolderWorker> _storingStarts = [];
+
     public void NoteHighWatermark(PartitionId id, long offset)
     {
         folders.NoteHighWatermark(id, offset);
@@ -20,9 +24,16 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
     /// log.</summary>
     public void RequestForLogs() => _recoveryPointsDirty = true;
 
-    /// <summary>Notes a higher recovery point. With <c>flush.messages=1</c>, writing each would cost more than the
-    /// flushes themselves. The price: after a crash, damage to the records of the last second may pass for a torn tail,
-    /// and is then cut off (LOG-RECOVER-1) instead of stopping the broker.</summary>
+    /// <summary>Runs an action on the event loop once the present start offsets of a directory's logs are on disk.
+    /// </summary>
+    public void WhenStartsStored(FolderWorker worker, Action then)
+    {
+        if (!_awaitingStarts.TryAdd(worker, [then])) _awaitingStarts[worker].Add(then);
+    }
+
+    /// <summary>Notes a higher recovery point. Writing each would cost more than the flushes themselves. The price:
+    /// after a crash, damage to the records of the last second may pass for a torn tail, and is then cut off
+    /// (LOG-RECOVER-1) instead of stopping the broker.</summary>
     public void NoteFlush()
     {
         _hasFlushed = true;
@@ -45,12 +56,26 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
 
     public void WriteIfDue()
     {
+        if (_awaitingStarts.Count > 0) foreach (var worker in host.Workers.All) StoreStarts(worker);
         if (_isPaused || !(_highWatermarksDirty || _recoveryPointsDirty)) return;
         foreach (var worker in host.Workers.All) Write(worker, _highWatermarksDirty, _recoveryPointsDirty);
         DropRequests();
         // A checkpoint lists all logs. With many logs, pause between writes, or every flush would rewrite the file.
         _isPaused = folders.All.Any(folder => folder.IsCrowded);
         if (_isPaused) host.Timers.ResumeCheckpointsAfter(host.Lookup.All.Count / LogsPerMsOfPause);
+    }
+
+    /// <summary>One write runs at a time, and the next serves all that has come meanwhile.</summary>
+    private void StoreStarts(FolderWorker worker)
+    {
+        if (worker.IsStalled || _storingStarts.Contains(worker) || !_awaitingStarts.Remove(worker, out var waiting))
+            return;
+        _storingStarts.Add(worker);
+        worker.Run(() => host.WhenDone(worker.Folder.StoreStartsAsync(), () =>
+        {
+            _storingStarts.Remove(worker);
+            foreach (var then in waiting) then();
+        }));
     }
 
     /// <summary>

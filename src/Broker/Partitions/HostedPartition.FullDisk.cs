@@ -7,12 +7,13 @@ namespace Reference.Broker.Partitions;
 [Rule("LIMIT-DISK-11")]
 public sealed partial class HostedPartition
 {
-    /// <summary>Whether this follower has held back a fetch because its disk was full.</summary>
+    /// <summary>Whether this follower has held back a fetch because its disk was full, or lacked the log's start.
+    /// </summary>
     private bool _owesFetch;
 
     internal bool IsDiskFull => Worker.Folder.IsFull;
 
-    /// <summary>Resumes a follower's fetching once the disk has free space again.</summary>
+    /// <summary>Sends the fetch that this follower has held back.</summary>
     internal void FetchAgain() => WhenReady(() =>
     {
         if (!_owesFetch || IsDiskFull || IsDeleted) return;

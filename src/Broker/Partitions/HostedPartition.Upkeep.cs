@@ -16,6 +16,7 @@ public sealed partial class HostedPartition
 
     private long _nextTimestampWarningMs;
     private bool _hasFlushDeadline, _looksForSuccessor;
+    private List<AnswerDelete>? _answersAfterStart;     // null while the log's start needn't be stored
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
 
     /// <summary>
@@ -140,9 +141,24 @@ public sealed partial class HostedPartition
         {
             if (files.Count > 0) After(delayMs, () => worker.DeleteLater(() => raised.DeleteFiles(files)));
             _segments = log.SegmentCount;
+            if (State.Settings.Acknowledges == AcknowledgementPoint.Flushed) StoreStart();
             host.Checkpoints.RequestForLogs();
             host.MarkChanged(this);
         }
+    }
+
+    /// <summary>Holds back what would confirm the log's new start until that is on disk: a leader's responses to
+    /// DeleteRecords, and a follower's next fetch.</summary>
+    [Rule("REPL-READ-4")]
+    private void StoreStart()
+    {
+        var answers = _answersAfterStart = [];
+        host.Checkpoints.WhenStartsStored(Worker, () =>
+        {
+            if (_answersAfterStart == answers) _answersAfterStart = null;
+            answers.ForEach(RunAnswerDelete);
+            FetchAgain();
+        });
     }
 
     /// <summary>Makes sure that a flush begins within <c>flush.ms</c> if the log has unflushed records.</summary>

@@ -250,6 +250,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case AnswerFetch: break;        // FetchBy returns it.
             case HighWatermarkAdvanced: host.MarkChanged(this); break;
             case Fetch when IsDiskFull: HoldFetch(); break;
+            case Fetch when _answersAfterStart is not null: _owesFetch = true; break;
             case Fetch e: FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From); break;
             case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: LeaveFetcher(); break;
@@ -265,6 +266,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case RefuseOrder e: host.LogInfo($"{id}: refused an order of the controller: {e.Why}"); break;
             case SetAlarm e: host.Timers.SetAlarm(this, e.Alarm); break;
             case DeleteLog: RunDelete(); break;
+            case AnswerDelete { Error: ReplicaError.None } e when _answersAfterStart is { } held: held.Add(e); break;
             case AnswerDelete e: RunAnswerDelete(e); break;
             case VerifyTransaction e: host.Remote.Verify(this, e, _held[e.Token].Claim); break;
             default: { }        // compiles only if no case is missing

@@ -17,6 +17,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
 {
     private const short FirstVersionWithBatches = 3, FirstVersionWithZstd = 7, FirstVersionWithLeader = 10;
     private const short FirstVersionWithRecordErrors = 8, FirstVersionThatAddsPartitions = 12;
+    private const int LeastLocalWaitMs = 5000;
 
     private readonly TaskCompletionSource<ProduceResponse> _done = new();
     private readonly Dictionary<long, (HostedPartition Partition, ProducePartitionResult Result, Records Batch)>
@@ -78,7 +79,9 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             }
         }
         EndAppending();
-        if (!IsCompleted) host.Timers.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
+        // In Kafka, only acks=all can time out, so other producers may allow no time for a flush.
+        var leastMs = request.Acks == (short)Acks.All ? 0 : LeastLocalWaitMs;
+        if (!IsCompleted) host.Timers.StartTimeout(this, Math.Max(request.TimeoutMs, leastMs));
         return true;
     }
 

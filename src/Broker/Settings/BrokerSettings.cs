@@ -238,12 +238,12 @@ public sealed record BrokerSettings
     public int LogIndexIntervalBytes { get; init; } = 4096;
 
     /// <summary>The number of new records after which the broker flushes a log to disk
-    /// (<c>log.flush.interval.messages</c>). By default, the operating system decides when to flush.</summary>
-    public long LogFlushIntervalMessages { get; init; } = long.MaxValue;
+    /// (<c>log.flush.interval.messages</c>), or null if it isn't set.</summary>
+    public long? LogFlushIntervalMessages { get; init; }
 
     /// <summary>How long a record may stay unflushed, in milliseconds (<c>log.flush.interval.ms</c>, or else
-    /// <c>log.flush.scheduler.interval.ms</c>).</summary>
-    public long LogFlushIntervalMs { get; init; } = long.MaxValue;
+    /// <c>log.flush.scheduler.interval.ms</c>), or null if neither is set.</summary>
+    public long? LogFlushIntervalMs { get; init; }
 
     /// <summary>Says whether record timestamps come from the producer ("CreateTime") or from the leader
     /// ("LogAppendTime"). The setting is <c>log.message.timestamp.type</c>.</summary>

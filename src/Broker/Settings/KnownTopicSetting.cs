@@ -34,7 +34,8 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
         Obeyed("file.delete.delay.ms", "log.segment.delete.delay.ms", s => Spell(s.FileDeleteDelayMs),
             "How long the files of a segment stay after retention or DeleteRecords has removed it."),
         Obeyed("flush.messages", "log.flush.interval.messages", s => Spell(s.FlushMessages),
-            "After how many records a replica flushes. With 0 or 1, it acknowledges only what is on its disk."),
+            "After how many records a replica flushes. With 0 or 1, it acknowledges only what is on its disk. "
+            + "If only `flush.ms` is set, there is no limit."),
         Obeyed("flush.ms", "log.flush.interval.ms", s => Spell(s.FlushMs), "How long a record may stay unflushed."),
         Obeyed("follower.replication.throttled.replicas", "", s => s.FollowerThrottledReplicas,
             "Pairs `partition:broker`, or `*`: the followers that `follower.replication.throttled.rate` slows."),

@@ -22,7 +22,8 @@ public sealed record TopicSettings
     public required int IndexIntervalBytes { get; init; }
 
     /// <summary>The number of new records after which a replica flushes its log to disk (<c>flush.messages</c>). With
-    /// the value 0 or 1, replicas acknowledge only records that are on disk.</summary>
+    /// the value 0 or 1, replicas acknowledge only records that are on disk. It is 1 unless an operator has set it or
+    /// <c>flush.ms</c>.</summary>
     public required long FlushMessages { get; init; }
 
     /// <summary>Whether the leader, and not the producer, sets the timestamps of records
@@ -142,8 +143,10 @@ public sealed record TopicSettings
     /// values.</summary>
     /// <remarks>This method ignores a value that isn't allowed. The controller refuses such values, but other programs
     /// may also write znodes.</remarks>
+    [Rule("LOG-FLUSH-1")]
     public static TopicSettings Of(BrokerSettings broker, ImmutableSortedDictionary<string, string> overrides)
     {
+        var flushMs = Own("flush.ms") ?? broker.LogFlushIntervalMs;
         return new()
         {
             MinInsyncReplicas = (int)Number("min.insync.replicas", broker.MinInsyncReplicas),
@@ -151,7 +154,8 @@ public sealed record TopicSettings
             SegmentBytes = (int)Number("segment.bytes", broker.LogSegmentBytes),
             SegmentMs = Number("segment.ms", broker.LogRollMs),
             IndexIntervalBytes = (int)Number("index.interval.bytes", broker.LogIndexIntervalBytes),
-            FlushMessages = Number("flush.messages", broker.LogFlushIntervalMessages),
+            FlushMessages =
+                Own("flush.messages") ?? broker.LogFlushIntervalMessages ?? (flushMs is null ? 1 : long.MaxValue),
             LogAppendTime = Text("message.timestamp.type", broker.LogMessageTimestampType) == "LogAppendTime",
             TimestampDifferenceMaxMs =
                 Number("message.timestamp.difference.max.ms", broker.LogMessageTimestampDifferenceMaxMs),
@@ -167,7 +171,7 @@ public sealed record TopicSettings
             RetentionMs = Number("retention.ms", broker.LogRetentionMs),
             RetentionBytes = Number("retention.bytes", broker.LogRetentionBytes),
             MaxCompactionLagMs = Number("max.compaction.lag.ms", broker.LogCleanerMaxCompactionLagMs),
-            FlushMs = Number("flush.ms", broker.LogFlushIntervalMs),
+            FlushMs = flushMs ?? long.MaxValue,
             SegmentJitterMs = Number("segment.jitter.ms", broker.LogRollJitterMs),
             SegmentIndexBytes = (int)Number("segment.index.bytes", broker.LogIndexSizeMaxBytes),
             FileDeleteDelayMs = Number("file.delete.delay.ms", broker.LogSegmentDeleteDelayMs),
@@ -188,7 +192,9 @@ public sealed record TopicSettings
 
         bool Flag(string name, bool otherwise) => Text(name, otherwise ? "true" : "false") == "true";
 
-        long Number(string name, long otherwise) =>
-            long.Parse(Text(name, otherwise.ToString(CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
+        long Number(string name, long otherwise) => Own(name) ?? otherwise;
+
+        long? Own(string name) =>
+            Text(name, "") is [_, ..] text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
     }
 }

@@ -35,13 +35,27 @@ public sealed partial class LogFolder
     /// <summary>Writes the recovery points and the start offsets of all logs to checkpoint files.</summary>
     public Task CheckpointLogsAsync()
     {
-        var stored = _logs.Where(entry => entry.Value.HasFolder)
-            .Select(entry => (entry.Key, Log: entry.Value, entry.Value.Frozen)).ToArray();
-        var recoveryPoints =
-            stored.Select(one => KeyValuePair.Create(one.Key, one.Frozen?.RecoveryPoint ?? one.Log.RecoveryPoint));
-        var starts = stored.Select(one => KeyValuePair.Create(one.Key, one.Frozen?.StartOffset ?? one.Log.StartOffset))
-            .Where(entry => entry.Value > 0).ToArray();
-        _writing = _recoveryPointFile.WriteAsync(_writing, [.. recoveryPoints]);
+        _writing =
+            _recoveryPointFile.WriteAsync(_writing, [.. OfLogs(log => log.Frozen?.RecoveryPoint ?? log.RecoveryPoint)]);
+        return CheckpointStartsAsync();
+    }
+
+    /// <summary>Writes the start offsets of all logs, so that a power failure can't bring back the earlier ones.
+    /// </summary>
+    internal Task StoreStartsAsync() => _writing = FlushNamesAfterAsync(CheckpointStartsAsync());
+
+    private async Task FlushNamesAfterAsync(Task renames)
+    {
+        await renames.ConfigureAwait(false);
+        _disk.FlushFolder("");
+    }
+
+    private IEnumerable<KeyValuePair<PartitionId, long>> OfLogs(Func<PartitionLog, long> offsetOf) =>
+        from entry in _logs where entry.Value.HasFolder select KeyValuePair.Create(entry.Key, offsetOf(entry.Value));
+
+    private Task CheckpointStartsAsync()
+    {
+        var starts = OfLogs(log => log.Frozen?.StartOffset ?? log.StartOffset).Where(one => one.Value > 0).ToArray();
         if (!starts.SequenceEqual(_logStartCopy.Latest)) _writing = _logStartCopy.WriteAsync(_writing, starts);
         return _writing = _logStartFile.WriteAsync(_writing, starts);
     }

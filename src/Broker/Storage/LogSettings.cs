@@ -55,8 +55,8 @@ public sealed record LogSettings
     /// compression that its producer chose.</summary>
     public Compression? Codec { get; init; }
 
-    /// <summary>The number of new records after which the broker flushes the log to disk (<c>flush.messages</c>). By
-    /// default, the operating system decides when to flush.</summary>
+    /// <summary>The number of new records after which the broker flushes the log to disk (<c>flush.messages</c>).
+    /// </summary>
     public long FlushMessages { get; init; } = long.MaxValue;
 
     /// <summary>How long a record may wait for its flush, in milliseconds (<c>flush.ms</c>).</summary>

@@ -75,8 +75,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         DeleteExpired i => OnDeleteExpired(s, i),
     };
 
-    /// <summary>Returns the offset up to which this replica reports its records as stored. With flush.messages=1, only
-    /// records on disk count as stored.</summary>
+    /// <summary>Returns the offset up to which this replica reports its records as stored. Unless the topic's
+    /// settings ask for less, only records on disk count.</summary>
     [Rule("REPL-ACK-4")]
     protected virtual long AcknowledgedEnd(ReplicaState s) =>
         s.Settings.Acknowledges == AcknowledgementPoint.Flushed ? s.Log.Flushed : s.Log.End;

@@ -32,8 +32,8 @@ public enum AcknowledgementPoint
     /// could still destroy the record. This is Kafka's default.</summary>
     Appended,
 
-    /// <summary>In this mode, a replica acknowledges a record only after flushing the record to disk. The setting
-    /// <c>flush.messages=1</c> selects this mode.</summary>
+    /// <summary>In this mode, a replica acknowledges a record only after flushing the record to disk. Brokers use it
+    /// unless <c>flush.messages</c> or <c>flush.ms</c> allows unflushed records.</summary>
     Flushed,
 }
 

@@ -20,7 +20,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     [
         new("early-ack", "An ensemble server acknowledges a transaction before the flush of its log has finished.",
             "Reference.Ensemble.Storage.LogFile", nameof(Mistakes.FlushAsync)),
-        new("early-broker-ack", "A broker with flush.messages=1 acknowledges a record before the flush has finished.",
+        new("early-broker-ack", "A broker acknowledges a record before the flush has finished.",
             "Reference.Broker.Storage.PartitionLog", nameof(Mistakes.FlushAsync)),
         new("lost-wake-up", "The end of a flush doesn't wake the event loop of a broker's partitions.",
             "Reference.Broker.Partitions.HostedPartitions/<PostAfter>", nameof(Mistakes.Post)),

@@ -48,7 +48,8 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
 /// <summary>Contains all inputs of one run of a simulated cluster. The same inputs always give the same run.</summary>
 /// <param name="Seed">The seed of all delays, and of the random choices of servers, clients and disks.</param>
 /// <param name="Minutes">For how many minutes there are faults, before the cluster must recover.</param>
-/// <param name="BrokersFlush">Whether brokers flush each record before they acknowledge it.</param>
+/// <param name="BrokersFlush">Whether brokers flush each record before they acknowledge it, as they do by default.
+/// Otherwise they flush as Kafka does.</param>
 /// <param name="Faults">The faults to inject. Each fault begins and ends in the same simulated minute.</param>
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
@@ -116,7 +117,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             if (mix is { Focus: FaultFocus.Ensemble, HasFiveVoters: true })
                 faults = faults.Concat(LastingFaults.PartialNetworks(run.Length, random));
             if (mix.HasOperator) faults = faults.Concat(Procedures(mix, run.Length, new(runSeed)));
-            yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
+            yield return new(runSeed, run.Length, random.Next(4) < 3, [.. faults])
             {
                 Mix = mix,
                 DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MaxSlownessMs) : 0,

@@ -263,7 +263,7 @@ internal sealed class ServerMachine
             ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs,
             CheckInvariants = true,
             MinInsyncReplicas = 2,
-            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue,
+            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? null : long.MaxValue,
             LogSegmentBytes = SegmentBytes,
             LogPreallocate = _run.Plan.Mix is { Preallocates: true },
             OffsetsTopicNumPartitions = 1,

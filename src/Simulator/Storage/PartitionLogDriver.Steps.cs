@@ -88,7 +88,7 @@ internal sealed partial class PartitionLogDriver
         }
     }
 
-    /// <summary>Waits until all is flushed, as a broker with <c>flush.messages=1</c> does before it answers.</summary>
+    /// <summary>Waits until all is flushed, as a broker does before it answers.</summary>
     private async Task FlushAllAsync()
     {
         while (_flush is not null || _model.Flushed < _model.End)

@@ -87,7 +87,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
         Folder.Dispose();
     }
 
-    private protected string[] FileOf(int id) =>
+    private protected virtual string[] FileOf(int id) =>
     [
         $"broker.id={id}", "listeners=PLAINTEXT://127.0.0.1:0", $"log.dirs={Folder.At($"{id}")}",
         $"zookeeper.connect=127.0.0.1:{EnsemblePort}", "offsets.topic.num.partitions=1",

@@ -207,15 +207,6 @@ public class ReplicationTests
         Assert.Equal(ErrorCode.RequestTimedOut, (await Produce(leader, request)).Error);
     }
 
-    [Fact, Trait("Rule", "REPL-ACK-4")]
-    public async Task With_flush_messages_1_an_acknowledged_batch_is_on_every_disk()
-    {
-        await using var all = await ThreeBrokers(all => all.TopicOverrides["flush.messages"] = "1");
-        using var leader = await all.Connect(1);
-        for (var i = 0; i < 10; i++) Assert.Equal(ErrorCode.None, (await Produce(leader, Batch(T0, -1, $"{i}"))).Error);
-        foreach (var broker in all.Brokers.Values) Assert.Equal(10, broker.LogOf(T0).RecoveryPoint);
-    }
-
     [Fact]
     public async Task A_deleted_replica_leaves_no_folder()
     {

@@ -12,7 +12,7 @@ public sealed class StaleCheckpoints : IAsyncLifetime
 {
     private static readonly PartitionId T0 = new("t", 0);
 
-    private BrokersOnLoopback All { get; } = new();
+    private BrokersOnLoopback All { get; } = new() { TopicOverrides = { ["flush.messages"] = "1000" } };
 
     /// <summary>Broker 1 commits three records and deletes the first two. Then it shuts down.</summary>
     public async ValueTask InitializeAsync()

@@ -37,11 +37,11 @@ internal sealed class SettingSources(
     private static readonly string[] Overruled =
         ["log.message.timestamp.after.max.ms", "log.message.timestamp.before.max.ms", "security.inter.broker.protocol"];
 
-    /// <summary>Keys whose defaults follow those of the topic <c>__consumer_offsets</c>.</summary>
+    /// <summary>Keys whose defaults follow the values of other keys.</summary>
     private static readonly string[] Inherited =
     [
         "transaction.state.log.num.partitions", "transaction.state.log.replication.factor",
-        "transaction.state.log.min.isr",
+        "transaction.state.log.min.isr", "log.flush.interval.messages",
     ];
 
     private static readonly string[] OfMechanisms =
@@ -73,6 +73,13 @@ internal sealed class SettingSources(
                 ? Spell(number)
                 : form?.Read(value) ?? value;
     }
+
+    /// <summary>Returns a key's sources with the value that applies. A default that follows other keys or the
+    /// cluster's size can differ from the one in the table of keys.</summary>
+    public static List<ConfigSynonym> WithDefault(List<ConfigSynonym> sources, string? value) =>
+        sources is [{ Source: FromDefault, Name: var name }] && Inherited.Contains(name)
+            ? [Synonym(name, value, FromDefault)]
+            : sources;
 
     /// <summary>Returns the values of a key and of its synonyms, the strongest first. The list begins with the key's
     /// own first value, so it is empty if only a synonym has one.</summary>

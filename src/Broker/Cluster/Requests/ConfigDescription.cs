@@ -109,8 +109,12 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         {
             var (name, form) = (setting.Name, setting.Row.Form);
             var own = topic.Overrides.TryGetValue(name, out var stored) && setting.IsAllowed(stored);
-            var value = own ? Spell(stored, form, TopicRows[name].Type) : inherited;
-            var sources = own ? [new() { Name = name, Value = value, Source = FromTopic }, .. ofBroker] : ofBroker;
+            var value = own ? Spell(stored, form, TopicRows[name].Type)
+                : name is "flush.messages" ? setting.Of(topic)
+                : inherited;
+            var sources = own
+                ? [new() { Name = name, Value = value, Source = FromTopic }, .. ofBroker]
+                : WithDefault(ofBroker, value);
             yield return new()
             {
                 Name = name,
@@ -146,7 +150,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
                 IsSensitive = BrokerKeys.MayBeSecret(name),
                 Source = source,
                 IsDefault = source == FromDefault,
-                Synonyms = synonyms ? [.. sources] : [],
+                Synonyms = synonyms ? [.. WithDefault(sources, value)] : [],
             };
         }
     }
