@@ -241,7 +241,8 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         FollowDefaults();
 
         void FollowDefaults() => _controller.FollowDefaults(() =>
-            new(_cluster.Settings.MinInsyncReplicas, _cluster.Settings.UncleanLeaderElectionEnable));
+            new(_cluster.Settings.MinInsyncReplicas ?? ReplicaCounts.Unset,
+                _cluster.Settings.UncleanLeaderElectionEnable));
     }
 
     private async Task WatchAsync()
@@ -259,8 +260,8 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             DefaultPartitions = settings.NumPartitions,
             MaxPartitions = settings.MaxPartitionsPerTopic,
             MaxReplicasPerBroker = settings.MaxReplicasPerBroker,
-            DefaultReplicationFactor = settings.DefaultReplicationFactor,
-            MinInsyncReplicas = settings.MinInsyncReplicas,
+            DefaultReplicationFactor = settings.DefaultReplicationFactor ?? ReplicaCounts.Unset,
+            MinInsyncReplicas = settings.MinInsyncReplicas ?? ReplicaCounts.Unset,
             UncleanLeaderElection = settings.UncleanLeaderElectionEnable,
             DeleteTopics = settings.DeleteTopicEnable,
             AutoLeaderRebalance = settings.AutoLeaderRebalanceEnable,

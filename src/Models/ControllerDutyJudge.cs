@@ -96,7 +96,7 @@ internal static class ControllerDutyJudge
             .Except(change.Suspects ?? []).Except(view.Full);
         M._IPending pending = isWriting ? new M.Pending_Stores(StateOf(change.State))
             : view.IsLoaded ? new M.Pending_Idle() : new M.Pending_Rereads();
-        return new(StateOf(state), pending, Set(live), Set(silent), Set(fit), core.MinInsyncReplicas(s, id.Topic),
+        return new(StateOf(state), pending, Set(live), Set(silent), Set(fit), core.MinInsyncReplicas(s, id),
             change.WantsPreferred || s.Reach.Stuck.ContainsKey(id));
     }
 

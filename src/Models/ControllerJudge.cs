@@ -101,7 +101,7 @@ internal static class ControllerJudge
                 || input is HoldElections { Unclean: true } m && (m.All || m.Partitions.Contains(id));
 
             // If the leader is an Apache Kafka broker, we guarantee only what min.insync.replicas=1 does (CTRL-MIX-4).
-            var minInSync = Controller.IsKafka(s, next.Leader) ? 1 : core.MinInsyncReplicas(s, id.Topic);
+            var minInSync = Controller.IsKafka(s, next.Leader) ? 1 : core.MinInsyncReplicas(s, id);
             return Judge(s, id, create_Write(version, Placed(id, next), Set([.. suspects]),
                     minInSync, isAsked || core.AllowsUnclean(s, id.Topic)))
                 ?? OfNote(id, next with { Version = version + 1 });

@@ -109,8 +109,12 @@ internal static class PartitionJudge
             or ReadProducers or VerifyTransaction or SetAlarm => null,
     };
 
-    private static int MinInSync(ReplicaState s, ReplicaInput input) =>
-        ((input as SettingsChanged)?.Settings ?? s.Settings).MinInSync;
+    private static int MinInSync(ReplicaState s, ReplicaInput input) => (input switch
+    {
+        SettingsChanged i => s with { Settings = i.Settings },
+        LeaderAndIsrReceived i => s with { Replicas = i.Replicas, Adding = i.Adding },
+        _ => s,
+    }).MinInSync;
 
     /// <summary>Returns the end offset of a batch that is acknowledged with acks=all. Returns 0 for other acks
     /// settings, which promise no commit.</summary>

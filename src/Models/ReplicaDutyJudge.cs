@@ -149,7 +149,7 @@ internal static class ReplicaDutyJudge
             : c.IsUnknown ? new M.Change_Reading(ReplicaView.Set(c.Isr))
             : new M.Change_Writing(ReplicaView.Set(c.Isr), !c.Elr.IsEmpty);
         return new(s.Lead is not null, core.Me.Value, s.EnteredEpoch.Value,
-            Math.Min(s.Settings.MinInSync, s.Replicas.Count), core.LagTimeMaxMs,
+            Math.Min(s.MinInSync, s.Replicas.Count), core.LagTimeMaxMs,
             ReplicaView.Set(s.Partition?.Isr ?? []), s.Partition is { Elr.IsEmpty: false }, change, notes, s.Log.Start,
             s.Lead?.EpochStart ?? 0, s.HighWatermark, StoredEnd(s), s.Log.End, waiting);
     }

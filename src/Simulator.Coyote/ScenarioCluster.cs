@@ -285,7 +285,7 @@ internal sealed class ScenarioCluster
         ZooKeeperSessionTimeoutMs = BrokerSessionMs,
         ZooKeeperConnectionTimeoutMs = 10 * RecoveryMs,
         CheckInvariants = true,
-        MinInsyncReplicas = 2,
+        OffsetsTopicReplicationFactor = 3,
         LogFlushIntervalMessages = BrokersFlush ? null : long.MaxValue,
         ReplicaLagTimeMaxMs = LagMs,
         ReplicaFetchWaitMaxMs = LagMs / 3,

@@ -56,7 +56,7 @@ internal static class ServerSettings
         string[] lines =
         [
             .. NodeLines(controller, all, options, secrets), $"listeners=CONTROLLER://{controller.ClientPort}",
-            .. secrets?.BrokerLines ?? [],
+            "log.dirs=test-cluster", .. secrets?.BrokerLines ?? [],
         ];
         var given =
             options.BrokerSettings.Where(one => one.Key.Split('.')[0] is "controller" or "authorizer" or "super");

@@ -80,7 +80,8 @@ public sealed partial class TestCluster
     private void AvoidFailedBrokers(CreatableTopic topic)
     {
         if (_cluster.RunningBrokers is not [{ Settings: var settings }, ..] running) return;
-        var replicas = topic.ReplicationFactor == -1 ? settings.DefaultReplicationFactor : topic.ReplicationFactor;
+        var replicas = topic.ReplicationFactor != -1 ? topic.ReplicationFactor
+            : settings.DefaultReplicationFactor ?? ReplicaCounts.Factor(ReplicaCounts.Unset, _cluster.Brokers.Count);
         if (replicas > _cluster.Brokers.Count - running.Length) return;
         if (replicas > running.Length || topic.PartitionCount > settings.MaxPartitionsPerTopic) return;
         var placed = ReplicaPlacement.Of([.. running.Select(broker => new BrokerId(broker.Id))], topic.PartitionCount,

@@ -1,5 +1,6 @@
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
+using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Cluster;
 
@@ -9,6 +10,12 @@ public sealed partial class BrokerCluster
     private const int CatchUpMs = 5000;
 
     private volatile Task _readOfSettings = Task.CompletedTask;
+
+    /// <summary>The content of <c>/brokers/known</c>, or null until it has been read.</summary>
+    internal Roster? Roster { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>How many brokers can get a new topic's replicas, including those that are down.</summary>
+    internal int KnownBrokers => View.Brokers.Keys.Union((Roster?.Placeable ?? []).Select(id => id.Value)).Count();
 
     private ConfigChangeBatcher Edits => LazyInitializer.EnsureInitialized(ref field, () => new(StoreAsync));
 

@@ -1,4 +1,5 @@
 using Reference.Broker.Settings;
+using Reference.Replication;
 using Reference.Wire.Messages;
 
 namespace Reference.Broker.Cluster;
@@ -22,7 +23,7 @@ public static class OffsetsTopic
     {
         Name = InternalTopics.ConsumerOffsets,
         PartitionCount = settings.OffsetsTopicNumPartitions,
-        ReplicationFactor = (short)settings.OffsetsTopicReplicationFactor,
+        ReplicationFactor = (short)(settings.OffsetsTopicReplicationFactor ?? ReplicaCounts.SafeFactor),
         Configs =
         [
             new() { Name = "cleanup.policy", Value = "compact" },

@@ -131,7 +131,7 @@ internal static class BrokerMetrics
         new(Replicas + "underreplicatedpartitions", "How many partitions of this leader have replicas outside the ISR.",
             led.Count(p => InSync(p.State) < p.State.Replicas.Count)),
         new(Replicas + "underminisrpartitioncount", "How many partitions of this leader refuse writes with acks=all.",
-            led.Count(p => InSync(p.State) < Math.Min(p.State.Settings.MinInSync, p.State.Replicas.Count))),
+            led.Count(p => InSync(p.State) < Math.Min(p.State.MinInSync, p.State.Replicas.Count))),
         new("kafka_cluster_partition_insyncreplicascount", "The size of an ISR.", Each(led, p => InSync(p.State))),
         new("kafka_topic_partition_current_offset", "The high watermark.", Each(led, p => p.State.HighWatermark)),
     ];

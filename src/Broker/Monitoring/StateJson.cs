@@ -54,7 +54,7 @@ public static class StateJson
         json["flushedOffset"] = s.Log.Flushed;
         json["highWatermark"] = s.HighWatermark;
         json["logEndOffset"] = s.Log.End;
-        json["minInSyncReplicas"] = s.Settings.MinInSync;
+        json["minInSyncReplicas"] = s.MinInSync;
         json["mayLackRecords"] = s.MayLackRecords || s.IsIncomplete;
         json["leaderEpochs"] = s.Log.Epochs.Entries
             .ToJson(e => new JsonObject { ["epoch"] = e.Epoch.Value, ["startOffset"] = e.StartOffset });

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
+using Reference.Replication;
 using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
@@ -16,7 +17,7 @@ internal sealed class HostedTopic(TopicSettings settings)
     public LogSettings OfLogs { get; } = LogSettings.Of(settings);
 
     public ReplicaSettings OfReplicas { get; } = new(
-        settings.MinInsyncReplicas,
+        settings.MinInsyncReplicas ?? ReplicaCounts.Unset,
         settings.FlushMessages <= 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 
     public Dictionary<int, HostedPartition> Partitions { get; init; } = [];

@@ -175,8 +175,10 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             host.Lookup.AssignTopicId(partition, commanded);
         var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
             order.ControllerEpoch, order.ZkVersion);
-        return (ErrorCode)partition.TakeOrder(
-            new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
+        return (ErrorCode)partition.TakeOrder(new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs)
+        {
+            Adding = SetOf(order.AddingReplicas),
+        });
     }
 
     /// <summary>

@@ -25,6 +25,7 @@ internal static class BrokerFile
         }
         settings = ReadFolders(p, settings);
         var node = NodeKeys.Read(p, settings);
+        if (settings.LogDir is "") settings = settings with { LogDir = RequireFolder(p, node) };
         settings = node is null ? EnsembleLinkKeys.Read(p, settings) : NodeKeys.Link(p, settings, node);
 
         // An upgrade must not stop a broker that has data, so it only gets a warning.
@@ -88,6 +89,12 @@ internal static class BrokerFile
         if (folders.Count == 0) return settings;
         return settings with { LogDir = folders[0], OtherLogDirs = [.. folders.Skip(1)] };
     }
+
+    /// <summary>Kafka's default folder is in <c>/tmp</c>, which many systems empty when they start.</summary>
+    private static string RequireFolder(Properties p, NodeSettings? node) =>
+        node is { IsBroker: false, MetadataDir: not "" } ? node.MetadataDir
+        : p.Find("log.dir") ?? p.Required("log.dirs", "add a line such as log.dirs=/var/lib/kafka/data. Kafka's "
+            + "default, /tmp/kafka-logs, may not survive a restart of the machine, so move any data from there");
 
     private static string ReadEnsemble(Properties p)
     {

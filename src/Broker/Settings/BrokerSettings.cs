@@ -3,6 +3,7 @@ using Reference.Broker.Quotas;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
+using static Reference.Replication.ReplicaCounts;
 
 namespace Reference.Broker.Settings;
 
@@ -106,9 +107,11 @@ public sealed record BrokerSettings
     /// (<c>max.replicas.per.broker</c>). Kafka doesn't have this setting.</summary>
     public int MaxReplicasPerBroker { get; init; } = 100_000;
 
-    public int DefaultReplicationFactor { get; init; } = 1;
+    /// <summary>Null stands for one replica on each known broker, up to three.</summary>
+    public int? DefaultReplicationFactor { get; init; }
 
-    public int MinInsyncReplicas { get; init; } = 1;
+    /// <summary>Null stands for 2, or 1 in a partition with fewer than three replicas.</summary>
+    public int? MinInsyncReplicas { get; init; }
 
     public bool AutoCreateTopicsEnable { get; init; } = true;
 
@@ -290,11 +293,8 @@ public sealed record BrokerSettings
 
     public int OffsetsTopicNumPartitions { get; init; } = 50;
 
-    public int OffsetsTopicReplicationFactor { get; init; } = 3;
-
-    /// <summary>Whether internal topics get fewer replicas than the default if the cluster has too few brokers. This is
-    /// for a container whose variables fit two images with different defaults.</summary>
-    internal bool FitsInternalTopics { get; init; }
+    /// <summary>Null if it follows from the number of brokers, as <see cref="FittedTo"/> says.</summary>
+    public int? OffsetsTopicReplicationFactor { get; init; }
 
     public int OffsetsTopicSegmentBytes { get; init; } = 100 * 1024 * 1024;
 
@@ -327,9 +327,9 @@ public sealed record BrokerSettings
     {
         get
         {
-            var replicas = TransactionLogReplicationFactor ?? OffsetsTopicReplicationFactor;
+            var replicas = TransactionLogReplicationFactor ?? OffsetsTopicReplicationFactor ?? SafeFactor;
             return (TransactionLogPartitions ?? OffsetsTopicNumPartitions, replicas,
-                TransactionLogMinIsr ?? (replicas < 3 ? 1 : 2));
+                MinInSync(TransactionLogMinIsr ?? Unset, replicas));
         }
     }
 
@@ -379,6 +379,21 @@ public sealed record BrokerSettings
 
     /// <summary>Whether the znodes that the broker creates are protected.</summary>
     internal bool ZooKeeperSetAcl { get; init; }
+
+    /// <summary>Fills in the numbers of replicas that nobody has set, for a cluster that knows so many brokers.
+    /// </summary>
+    [Rule("CTRL-TOPIC-12")]
+    internal BrokerSettings FittedTo(int brokers)
+    {
+        var factor = Factor(DefaultReplicationFactor ?? Unset, brokers);
+        return this with
+        {
+            DefaultReplicationFactor = factor,
+            MinInsyncReplicas = MinInSync(MinInsyncReplicas ?? Unset, factor),
+            // Whoever asks for more replicas than there are brokers expects more brokers.
+            OffsetsTopicReplicationFactor = Factor(OffsetsTopicReplicationFactor ?? Unset, Math.Max(brokers, factor)),
+        };
+    }
 
     /// <summary>Reads the settings from <c>server.properties</c>.</summary>
     /// <exception cref="UserError">Settings are missing or wrong, or ask for a protection that the broker lacks. The

@@ -4,6 +4,7 @@ using Reference.Hosting.Jaas;
 using Reference.Hosting.Tls;
 using static Reference.Broker.Settings.BrokerKey;
 using static Reference.Kernel.SettingForm;
+using static Reference.Replication.ReplicaCounts;
 
 namespace Reference.Broker.Settings;
 
@@ -20,7 +21,7 @@ internal static class ObeyedKeys
         BrokerId = -1,
         Listener = ("", 9092),
         Advertised = ("", 9092),
-        LogDir = "/tmp/kafka-logs",
+        LogDir = "",
         ZooKeeperConnect = "",
     };
 
@@ -113,8 +114,9 @@ internal static class ObeyedKeys
     [
         Number("num.partitions", Int(1), s => s.NumPartitions, (s, n) => s with { NumPartitions = (int)n },
             "The number of partitions of a topic whose creator names none."),
-        Number("default.replication.factor", Int(1, short.MaxValue), s => s.DefaultReplicationFactor,
-            (s, n) => s with { DefaultReplicationFactor = (int)n }, "The same for the number of replicas."),
+        Number("default.replication.factor", Int(1, short.MaxValue), s => s.DefaultReplicationFactor ?? SafeFactor,
+            (s, n) => s with { DefaultReplicationFactor = (int)n },
+            "The same for the number of replicas. If missing, at most one for each known broker."),
         Number("max.partitions.per.topic", Int(1), s => s.MaxPartitionsPerTopic,
             (s, n) => s with { MaxPartitionsPerTopic = (int)n },
             "The most partitions of a topic, and of one request. Not a key of Kafka."),
@@ -179,8 +181,9 @@ internal static class ObeyedKeys
 
     private static BrokerKey[] Logs() =>
     [
-        Joint("log.dir", null, "Applies if `log.dirs` is missing.", Defaults.LogDir) with { StandsInFor = "log.dirs" },
-        Joint("log.dirs", s => string.Join(',', s.LogDirs), "The folders over which the partitions are spread."),
+        Joint("log.dir", null, "Applies if `log.dirs` is missing.") with { StandsInFor = "log.dirs" },
+        Joint("log.dirs", s => string.Join(',', s.LogDirs),
+            "The folders over which the partitions are spread. Required."),
         StandIn("log.roll.hours", "log.roll.ms", Long(1, long.MaxValue / Hour), "168",
             (s, n) => s with { LogRollMs = n * Hour }),
         StandIn("log.roll.jitter.hours", "log.roll.jitter.ms", Int(0), "0",
@@ -246,8 +249,11 @@ internal static class ObeyedKeys
         .. ConsumerSettings.Keys(),
         Number("offsets.topic.num.partitions", Int(1), s => s.OffsetsTopicNumPartitions,
             (s, n) => s with { OffsetsTopicNumPartitions = (int)n }, "The partitions of `__consumer_offsets`."),
-        Number("offsets.topic.replication.factor", Int(1, short.MaxValue), s => s.OffsetsTopicReplicationFactor,
-            (s, n) => s with { OffsetsTopicReplicationFactor = (int)n }, "The replicas of `__consumer_offsets`."),
+        Number("offsets.topic.replication.factor", Int(1, short.MaxValue),
+            s => s.OffsetsTopicReplicationFactor ?? SafeFactor,
+            (s, n) => s with { OffsetsTopicReplicationFactor = (int)n },
+            "The replicas of `__consumer_offsets`. If missing, fewer if the known brokers and "
+            + "`default.replication.factor` are both fewer."),
         Number("offsets.topic.segment.bytes", Int(14), s => s.OffsetsTopicSegmentBytes,
             (s, n) => s with { OffsetsTopicSegmentBytes = (int)n }, "The `segment.bytes` of `__consumer_offsets`."),
         Number("offsets.retention.minutes", Long(1, long.MaxValue / Minute), s => s.OffsetsRetentionMs / Minute,

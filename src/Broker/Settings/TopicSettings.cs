@@ -10,7 +10,8 @@ namespace Reference.Broker.Settings;
 /// else.</remarks>
 public sealed record TopicSettings
 {
-    public required int MinInsyncReplicas { get; init; }
+    /// <inheritdoc cref="BrokerSettings.MinInsyncReplicas"/>
+    public required int? MinInsyncReplicas { get; init; }
 
     /// <summary>The maximal size of a record batch in bytes (<c>max.message.bytes</c>).</summary>
     public required int MaxMessageBytes { get; init; }
@@ -149,7 +150,7 @@ public sealed record TopicSettings
         var flushMs = Own("flush.ms") ?? broker.LogFlushIntervalMs;
         return new()
         {
-            MinInsyncReplicas = (int)Number("min.insync.replicas", broker.MinInsyncReplicas),
+            MinInsyncReplicas = (int?)Own("min.insync.replicas") ?? broker.MinInsyncReplicas,
             MaxMessageBytes = (int)Number("max.message.bytes", broker.MessageMaxBytes),
             SegmentBytes = (int)Number("segment.bytes", broker.LogSegmentBytes),
             SegmentMs = Number("segment.ms", broker.LogRollMs),

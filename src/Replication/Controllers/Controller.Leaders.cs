@@ -213,7 +213,7 @@ public partial class Controller
     {
         if (leader == BrokerId.None) return elr;
         var unclean = !isr.Contains(leader) && !elr.Contains(leader);
-        return unclean || !KnowsElr(s, leader) || nextIsr.Count >= MinInsyncReplicas(s, id.Topic)
+        return unclean || !KnowsElr(s, leader) || nextIsr.Count >= MinInsyncReplicas(s, id)
             ? BrokerSet.Empty
             : isr.Union(elr).Except(nextIsr);
     }
@@ -223,10 +223,12 @@ public partial class Controller
     [Rule("CTRL-LEAD-7")]
     protected virtual LeaderEpoch EpochAfter(PartitionState current) => current.LeaderEpoch.Next;
 
-    internal int MinInsyncReplicas(ControllerState s, string topic) =>
-        SettingOf(s, topic, TopicConfigs.MinInsyncReplicas) is { } text
+    /// <summary>Returns a partition's <c>min.insync.replicas</c>, which may exceed its number of replicas.</summary>
+    internal int MinInsyncReplicas(ControllerState s, PartitionId id) =>
+        SettingOf(s, id.Topic, TopicConfigs.MinInsyncReplicas) is { } text
             ? int.Parse(text, CultureInfo.InvariantCulture)
-            : s.Defaults?.MinInsyncReplicas ?? settings.MinInsyncReplicas;
+            : ReplicaCounts.MinInSync(s.Defaults?.MinInsyncReplicas ?? settings.MinInsyncReplicas,
+                s.Partitions.TryGetValue(id, out var view) ? view.Replicas.Length - Adding(s, id, view).Count : 0);
 
     internal bool AllowsUnclean(ControllerState s, string topic) =>
         SettingOf(s, topic, TopicConfigs.UncleanLeaderElection) is { } text

@@ -55,7 +55,7 @@ public partial class Controller
         ControllerState s, PartitionId id, PartitionState? state, ImmutableArray<BrokerId> origin) =>
         Candidates(state, s.Partitions[id].Replicas).All(origin.Contains)
         || (state!.Leader != BrokerId.None
-            && origin.Count(state.Isr.Contains) >= Math.Min(MinInsyncReplicas(s, id.Topic), origin.Length));
+            && origin.Count(state.Isr.Contains) >= Math.Min(MinInsyncReplicas(s, id), origin.Length));
 
     /// <summary>
     /// Returns the partition state to write together with a new replica list. It has a new leader epoch, and the
@@ -102,6 +102,12 @@ public partial class Controller
         state is null ? BrokerSet.Empty
         : HasNoCandidate(state) ? BrokerSet.Of(replicas)
         : state.Isr.Union(state.Elr).Union(state.LastKnown);
+
+    /// <summary>Returns the replicas that a reassignment is adding, and that aren't in the ISR.</summary>
+    private static BrokerSet Adding(ControllerState s, PartitionId id, PartitionView view) =>
+        s.Topics[id.Topic].Assignment?.Moves.GetValueOrDefault(id.Partition) is { } move
+            ? BrokerSet.Of(view.Replicas.Except(move.Origin)).Except(view.State?.Isr ?? [])
+            : BrokerSet.Empty;
 
     private static Placement PlacementOf(ControllerState s, PartitionId id)
     {

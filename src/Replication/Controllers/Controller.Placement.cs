@@ -8,8 +8,8 @@ public partial class Controller
 
     /// <summary>The brokers that are eligible for automatic placement. An unregistered broker of Kafka or an older
     /// release is excluded: it may be decommissioned, and would block the topic's deletion.</summary>
-    private static BrokerSet Candidates(ControllerState s) =>
-        BrokerSet.Of(s.Brokers.Keys).Union(s.Roster?.Known.Except(s.Roster.Legacy) ?? []);
+    internal static BrokerSet Candidates(ControllerState s) =>
+        BrokerSet.Of(s.Brokers.Keys).Union(s.Roster?.Placeable ?? []);
 
     /// <summary>Rejects an assignment that names a broker that has never registered, or only offline brokers for a
     /// partition.</summary>
@@ -28,7 +28,7 @@ public partial class Controller
     private TopicAssignment Place(ControllerState s, NewTopic topic, ImmutableArray<BrokerSet> offline)
     {
         if (!topic.Assignment.IsEmpty) return TopicRules.AssignmentOf(topic, [], settings);
-        var (live, factor) = (LiveOrAllCandidates(s), TopicRules.ReplicationFactor(topic, settings));
+        var (live, factor) = (LiveOrAllCandidates(s), TopicRules.ReplicationFactor(topic, settings, Candidates(s).Count));
         var narrowed = topic with { ReplicationFactor = Math.Min(factor, live.Count) };
         var placed = RacksOf(s, live) is { HasSeveralRacks: true } racks
             ? racks.Of(TopicRules.Partitions(topic, settings), narrowed.ReplicationFactor, topic.Spread)

@@ -248,7 +248,7 @@ public partial class Controller
             state.Isr.Remove(state.Leader).IsSubsetOf(ready) && state.Leader == settings.Me && IsAccused(s);
         // A follower's request may get through while the records don't. It then rejoins the ISR again and again.
         var working = RoundsStuck(s, id, view) > 0 ? state.Isr.Except(ready) : state.Isr;
-        return (isDeserted || working.Count < MinInsyncReplicas(s, id.Topic)) && CanCommit(s, id, view, ready);
+        return (isDeserted || working.Count < MinInsyncReplicas(s, id)) && CanCommit(s, id, view, ready);
     }
 
     /// <summary>
@@ -288,7 +288,7 @@ public partial class Controller
         var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown)
             .Except(view.Offline).Except(view.Full);
         var complete = view.State?.Isr.Union(Vouching(s, view.State.Elr)).Except(view.Suspects) ?? staying;
-        return staying.Count >= MinInsyncReplicas(s, id.Topic) && staying.Any(complete.Contains);
+        return staying.Count >= MinInsyncReplicas(s, id) && staying.Any(complete.Contains);
     }
 
     /// <summary>
@@ -310,7 +310,7 @@ public partial class Controller
         var rest = isr;
         foreach (var follower in isr.Remove(leader))
             if (Complains(s, follower, old) && Complains(s, follower, leader)) rest = rest.Remove(follower);
-        return rest.Count >= MinInsyncReplicas(s, id.Topic) ? rest : isr;
+        return rest.Count >= MinInsyncReplicas(s, id) ? rest : isr;
     }
 
     private ControllerState DoubtingPassedOver(ControllerState s, PartitionId id, PartitionView view) =>

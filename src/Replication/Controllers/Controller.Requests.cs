@@ -123,7 +123,7 @@ public partial class Controller
         OrderOf(s, id, s.Partitions[id], isNew);
 
     private static PartitionOrder OrderOf(ControllerState s, PartitionId id, PartitionView view, bool isNew) =>
-        new(id, view.State!, view.Replicas, isNew) { TopicId = s.Topics[id.Topic].Id };
+        new(id, view.State!, view.Replicas, isNew) { TopicId = s.Topics[id.Topic].Id, Adding = Adding(s, id, view) };
 
     private static ControllerState QueueMetadata(ControllerState s, PartitionOrder order) =>
         s.Outboxes.Keys.Aggregate(s, (s, broker) => Post(s, broker, outbox => outbox.WithMetadata(order)));

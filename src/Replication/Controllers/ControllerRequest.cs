@@ -27,6 +27,9 @@ public sealed partial record PartitionOrder(
     /// <summary>The id of the partition's topic.</summary>
     public TopicUuid TopicId { get; init; }
 
+    /// <summary>The replicas that a reassignment is adding, and that aren't in the ISR.</summary>
+    public BrokerSet Adding { get; init; } = BrokerSet.Empty;
+
     /// <summary>Whether the partition is being deleted.</summary>
     public bool IsDeletion => State.Leader == DeletedLeader;
 

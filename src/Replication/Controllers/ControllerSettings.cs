@@ -21,10 +21,11 @@ public sealed record ControllerSettings(BrokerId Me)
     public int MaxReplicasPerBroker { get; init; } = int.MaxValue;
 
     /// <summary>The number of replicas that each partition of a new topic gets if the client doesn't choose a number
-    /// (<c>default.replication.factor</c>).</summary>
+    /// (<c>default.replication.factor</c>), or 0 if that follows from the number of brokers.</summary>
     public int DefaultReplicationFactor { get; init; } = 1;
 
-    /// <summary>The value of <c>min.insync.replicas</c> for topics that have no value of their own.</summary>
+    /// <summary>The value of <c>min.insync.replicas</c> for topics that have no value of their own, or 0 if it follows
+    /// from the number of replicas.</summary>
     public int MinInsyncReplicas { get; init; } = 1;
 
     /// <summary>The value of <c>unclean.leader.election.enable</c> for topics that have no value of their

@@ -5,7 +5,11 @@ namespace Reference.Replication.Controllers;
 /// <param name="Known">The ids of all these brokers.</param>
 /// <param name="Legacy">The brokers that ignore <see cref="MissedDeletion"/> znodes: Apache Kafka's, and our older
 /// releases.</param>
-internal sealed partial record Roster(BrokerSet Known, BrokerSet Legacy) : IFingerprinted;
+internal sealed partial record Roster(BrokerSet Known, BrokerSet Legacy) : IFingerprinted
+{
+    /// <summary>The brokers that can get new replicas while they are down.</summary>
+    public BrokerSet Placeable => Known.Except(Legacy);
+}
 
 /// <summary>The content of the znode <c>/brokers/known</c>.</summary>
 /// <param name="Roster">The part that the controller needs.</param>

@@ -140,7 +140,7 @@ public static class TopicRules
         if (topic.ReplicationFactor is 0 or < -1)
             return new(topic.Name, ErrorCode.InvalidReplicationFactor,
                 "The replication factor must be at least 1, or -1 for the default.");
-        var factor = ReplicationFactor(topic, settings);
+        var factor = ReplicationFactor(topic, settings, brokers);
         if (factor <= brokers) return null;
         return new(topic.Name, ErrorCode.InvalidReplicationFactor,
             $"Replication factor {factor} is larger than the number of brokers, {brokers}.");
@@ -225,7 +225,7 @@ public static class TopicRules
     {
         if (!topic.Assignment.IsEmpty) return new([.. topic.Assignment.Values]);
         return new(ReplicaPlacement.Of(
-            [.. live], Partitions(topic, settings), ReplicationFactor(topic, settings), topic.Spread));
+            [.. live], Partitions(topic, settings), ReplicationFactor(topic, settings, live.Count()), topic.Spread));
     }
 
     /// <summary>Returns which brokers store each partition after a topic gets more partitions. The existing partitions
@@ -244,6 +244,8 @@ public static class TopicRules
         return topic.Partitions == -1 ? settings.DefaultPartitions : topic.Partitions;
     }
 
-    internal static int ReplicationFactor(NewTopic topic, ControllerSettings settings) =>
-        topic.ReplicationFactor == -1 ? settings.DefaultReplicationFactor : topic.ReplicationFactor;
+    internal static int ReplicationFactor(NewTopic topic, ControllerSettings settings, int brokers) =>
+        topic.ReplicationFactor == -1
+            ? ReplicaCounts.Factor(settings.DefaultReplicationFactor, brokers)
+            : topic.ReplicationFactor;
 }

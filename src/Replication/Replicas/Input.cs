@@ -11,6 +11,9 @@ public closed partial record ReplicaInput : IFingerprinted;
 /// The replica never sees them.</remarks>
 public sealed partial record LeaderAndIsrReceived(PartitionState State, BrokerSet Replicas, long NowMs) : ReplicaInput
 {
+    /// <summary>The replicas that a reassignment is adding.</summary>
+    public BrokerSet Adding { get; init; } = BrokerSet.Empty;
+
     /// <inheritdoc/>
     public override string ToString() => $"LEADERANDISR {State} replicas {Replicas}";
 }

@@ -143,7 +143,7 @@ public partial class Replica
 
     /// <summary>Returns the value of min.insync.replicas. If the partition has fewer replicas than this value, returns
     /// the number of replicas instead.</summary>
-    protected static int EffectiveMinInSync(ReplicaState s) => Math.Min(s.Settings.MinInSync, s.Replicas.Count);
+    protected static int EffectiveMinInSync(ReplicaState s) => Math.Min(s.MinInSync, s.Replicas.Count);
 
     private static AnswerFetch AnswerTo(ReplicaState s, FetchReceived i, Fetchable f) =>
         new(i.Replica, i.LeaderEpoch, f.Error, i.Offset, f.UpTo, f.HighWatermark, f.LogStart);

@@ -27,6 +27,7 @@ public partial class Replica
         {
             Partition = i.State,
             Replicas = i.Replicas,
+            Adding = i.Adding.Except(i.State.Isr),
             EnteredEpoch = i.State.LeaderEpoch,
             // A replica that has left the ISR copies every committed record before it joins again.
             MayLackRecords = s.MayLackRecords && i.State.Leader != me
@@ -87,6 +88,7 @@ public partial class Replica
         {
             Partition = i.State.Version > s.Partition.Version ? i.State : s.Partition,
             Replicas = i.Replicas,
+            Adding = i.Adding.Except(i.State.Isr),
         };
         if (next.Lead is not { } lead) return new(next, []);
         return Advance(next with { Lead = lead with { Followers = FollowersOf(next, i.NowMs, lead.Followers) } })

@@ -78,7 +78,7 @@ public enum ReplicaAlarm
 
 /// <summary>The settings of a topic that affect replication.</summary>
 /// <param name="MinInSync">The number of in-sync replicas that the leader needs to commit records
-/// (min.insync.replicas).</param>
+/// (min.insync.replicas), or 0 if that follows from the number of replicas.</param>
 /// <param name="Acknowledges">The moment from which a replica reports a record as stored.</param>
 public sealed partial record ReplicaSettings(
     int MinInSync, AcknowledgementPoint Acknowledges = AcknowledgementPoint.Appended) : IFingerprinted

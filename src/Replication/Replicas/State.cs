@@ -154,6 +154,12 @@ public sealed partial record ReplicaState(
     /// </summary>
     public bool HasLeftoverEpochs { get; init; }
 
+    /// <summary>The replicas that a reassignment is adding, and that haven't been in the ISR yet.</summary>
+    public BrokerSet Adding { get; init; } = BrokerSet.Empty;
+
+    /// <summary>The partition's <c>min.insync.replicas</c>, also if no setting gives it.</summary>
+    internal int MinInSync => ReplicaCounts.MinInSync(Settings.MinInSync, Replicas.Except(Adding).Count);
+
     /// <inheritdoc/>
     public override string ToString() => $"{Phase} {Partition} log {Log} hw {HighWatermark}"
         + (Lead is { } lead ? $" followers {string.Join(", ", lead.Followers)}" : "");

@@ -83,7 +83,10 @@ internal sealed class NodeConfig(ClusterSimulation run)
                 + $"user_{RestrictedUser.User}=\"{RestrictedUser.Password}\";",
         ];
         return BrokerSettings.From(Properties.Parse("server.properties",
-            [$"node.id={id}", "controller.listener.names=CONTROLLER", .. lines, .. IsSecured ? login : []]));
+        [
+            $"node.id={id}", "log.dirs=data", "controller.listener.names=CONTROLLER", .. lines,
+            .. IsSecured ? login : [],
+        ]));
     }
 
     private bool IsSecured => run.Plan.Mix!.IsSecured;

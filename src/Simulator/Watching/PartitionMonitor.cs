@@ -143,7 +143,7 @@ internal sealed class PartitionMonitor(Action<Broken> report) : InvariantMonitor
             if (now.Lead is not null && before.Lead is null) watch.Changing(copy.Broker.Value, id);
             if (input is LeaderAndIsrReceived { State.Version: 0 } first)
                 watch.Check([ClusterInvariants.NewPartitionsOutliveADisk],
-                    (first.State, first.Replicas.Count, now.Settings.MinInSync), $"{id}", input);
+                    (first.State, first.Replicas.Count, now.MinInSync), $"{id}", input);
             if (input is ProduceReceived { Acks: Acks.All } produce) copy.Waiting.Add(produce.Token);
             foreach (var effect in step.Effects) Add(copy, before, input, effect);
             if (now.Lead is not null && now.HighWatermark > (_committer?.HighWatermark ?? 0))
@@ -169,7 +169,7 @@ internal sealed class PartitionMonitor(Action<Broken> report) : InvariantMonitor
         public void CheckMove(ImmutableArray<BrokerId> before, ImmutableArray<BrokerId> after)
         {
             if (_committer is null) return;
-            var promised = Math.Min(_committer.Settings.MinInSync, after.Length);
+            var promised = Math.Min(_committer.MinInSync, after.Length);
             var trusted = MoveProperties.Trusted(before, watch.StateOf(id));
             watch.Check([MoveProperties.MovesKeepAcknowledgedRecords], (trusted.Count(HadCommitted),
                 after.Count(HadCommitted), promised), $"{Last}, and the ensemble", $"a move to {BrokerSet.Of(after)}");
@@ -231,7 +231,7 @@ internal sealed class PartitionMonitor(Action<Broken> report) : InvariantMonitor
         private void CheckCopies(ReplicaState leader, long offset)
         {
             var brokers = Copies.Where(copy => Has(copy.State, leader, offset)).DistinctBy(copy => copy.Broker).Count();
-            if (brokers < Math.Min(leader.Settings.MinInSync, leader.Replicas.Count))
+            if (brokers < Math.Min(leader.MinInSync, leader.Replicas.Count))
                 watch.Report(PartitionHistory.AcknowledgedRecordsAreReplicated,
                     $"{id}: offset {offset} was acknowledged when {Words.Count(brokers, "broker")} had it");
         }

@@ -11,13 +11,9 @@ internal static partial class BrokerImage
 {
     private const string BitnamiData = "/bitnami/kafka/data", ConfluentData = "/var/lib/kafka/data";
     private const string Bound = "listeners", Told = "advertised.listeners", Map = "listener.security.protocol.map";
-    private const string OffsetReplicas = "offsets.topic.replication.factor";
 
     private static readonly string[] ConfigFolders =
         ["/mnt/shared/config", "/bitnami/kafka/config", "/opt/bitnami/kafka/config"];
-
-    private static readonly string[] InternalReplicas =
-        [OffsetReplicas, "transaction.state.log.replication.factor", "transaction.state.log.min.isr"];
 
     /// <summary>Returns whether the container is to be a broker. The images of ZooKeeper and of Apache Kafka both
     /// need no variable, so the container's name may have to decide.</summary>
@@ -59,7 +55,6 @@ internal static partial class BrokerImage
             Format = format,
             Users = security.ScramUsers(),
             Topics = topics,
-            FitsInternalTopics = images != KafkaImage.Confluent && file.Find(OffsetReplicas) is null,
         };
     }
 
@@ -129,8 +124,8 @@ internal static partial class BrokerImage
         if (isMounted) return;
         var isAlone = !hasRoles && (wantsKRaft || file.Find("zookeeper.connect") is null);
         if (isAlone || (isBitnami && hasRoles)) AddNode(file);
-        if (isAlone || !images.HasFlag(KafkaImage.Confluent))
-            foreach (var key in InternalReplicas) AddDefault(file, key, "1");
+        // Otherwise the first consumers would wait a few seconds for more brokers.
+        if (isAlone) AddDefault(file, "offsets.topic.replication.factor", "1");
     }
 
     /// <summary>Completes the settings of a cluster of one node, for which several images have defaults.</summary>

@@ -39,13 +39,10 @@ internal sealed class BrokerPlan(Properties config) : ContainerStartupPlan(confi
 
     public required ImmutableArray<FirstUser> Users { get; init; }
 
-    /// <inheritdoc cref="BrokerSettings.FitsInternalTopics"/>
-    public required bool FitsInternalTopics { get; init; }
-
     /// <summary>The topics to create once the broker serves.</summary>
     public required ImmutableArray<CreatableTopic> Topics { get; init; }
 
     /// <summary>Parses the config, and adds the two settings that have no config key.</summary>
     public BrokerSettings SettingsFrom(Properties opened) =>
-        BrokerSettings.From(opened) with { FirstUsers = Users, FitsInternalTopics = FitsInternalTopics };
+        BrokerSettings.From(opened) with { FirstUsers = Users };
 }

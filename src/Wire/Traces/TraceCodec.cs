@@ -79,6 +79,9 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(13, typeof(Zab.Vote), nameof(Zab.Vote.Failures))]
 [AddedInFormat(14, typeof(PartitionAnswer), nameof(PartitionAnswer.Extent), nameof(PartitionAnswer.Folder))]
 [AddedInFormat(15, typeof(Zab.Durable), nameof(Zab.Durable.IsRestored))]
+[AddedInFormat(16, typeof(PartitionOrder), nameof(PartitionOrder.Adding))]
+[AddedInFormat(16, typeof(LeaderAndIsrReceived), nameof(LeaderAndIsrReceived.Adding))]
+[AddedInFormat(16, typeof(ReplicaState), nameof(ReplicaState.Adding))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 15, Oldest = 3;
+    public const int Current = 16, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACEF"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACEG"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -37,9 +37,9 @@ internal static class TraceFormat
     public static bool HashesAlike(int format, string kind) => kind switch
     {
         "broadcast" or "service" => format >= 15,
-        "replica" => format >= 5,
+        "replica" => format >= 16,
         "coordinator" => format >= 12,
-        "controller" => format >= 14,
+        "controller" => format >= 16,
         "registrar" => format >= 4,
         _ => true,
     };

@@ -91,7 +91,7 @@ internal class NoProbeRounds(ControllerSettings settings) : Controller(settings)
 internal class IdleLeaderStays(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override bool IsStuck(ControllerState s, PartitionId id, PartitionView view) =>
-        base.IsStuck(s, id, view) && view.State!.Isr.Count < MinInsyncReplicas(s, id.Topic);
+        base.IsStuck(s, id, view) && view.State!.Isr.Count < MinInsyncReplicas(s, id);
 }
 
 /// <summary>

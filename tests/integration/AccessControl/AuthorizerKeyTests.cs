@@ -28,6 +28,6 @@ public sealed class AuthorizerKeyTests
     public void Super_users_without_an_authorizer_get_a_warning() =>
         Assert.Contains(Read("super.users=User:a").Warnings, line => line.Contains("everybody may do everything"));
 
-    private static BrokerSettings Read(params string[] lines) =>
-        BrokerSettings.From(Properties.Parse("server.properties", ["zookeeper.connect=127.0.0.1:2181", .. lines]));
+    private static BrokerSettings Read(params string[] lines) => BrokerSettings.From(
+        Properties.Parse("server.properties", ["zookeeper.connect=127.0.0.1:2181", "log.dirs=data", .. lines]));
 }

@@ -74,6 +74,6 @@ public sealed class EveryKeyHasAnEffect
     private static ImmutableSortedDictionary<string, string> Layer(string name, string value) =>
         ImmutableSortedDictionary<string, string>.Empty.Add(name, value);
 
-    private static BrokerSettings With(params string[] lines) => BrokerSettings.From(
-        Properties.Parse("", ["zookeeper.connect=localhost:2181", "listeners=PLAINTEXT://127.0.0.1:1", .. lines]));
+    private static BrokerSettings With(params string[] lines) => BrokerSettings.From(Properties.Parse("",
+        ["zookeeper.connect=localhost:2181", "listeners=PLAINTEXT://127.0.0.1:1", "log.dir=data", .. lines]));
 }

@@ -152,7 +152,9 @@ public sealed class WideRequests : ConfiguredCluster
         await broker.SendWithoutAcks(
             new() { Acks = 0, Topics = [new() { Name = "t", Partitions = [new() { Records = new(Batch) }] }] });
 
-        Assert.Equal(Batch.Length, (await Fetch(broker, "t")).Batches.Length);
+        await Until(async () => (await Fetch(broker, "t")).Batches.Length > 0);
+        var stored = await broker.Send(Apis.DescribeLogDirs, new DescribeLogDirsRequest { Topics = null });
+        Assert.Equal(Batch.Length, stored.Dirs[0].Topics[0].Partitions[0].Size);
     }
 
     [Fact, Trait("Rule", "CTRL-CONFIG-7")]

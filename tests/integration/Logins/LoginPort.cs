@@ -54,7 +54,7 @@ internal sealed class LoginPort : IRequestHandler, IAccounts, IClock, IDisposabl
         "server.properties",
         [
             "zookeeper.connect=127.0.0.1:1", "listeners=PLAINTEXT://127.0.0.1:0,SASL://127.0.0.1:0",
-            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT", .. lines,
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT", .. lines, "log.dirs=data",
         ]));
 
     /// <summary>The lines that offer all mechanisms on a listener.</summary>

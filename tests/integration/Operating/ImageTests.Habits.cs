@@ -18,20 +18,15 @@ public sealed partial class ImageTests
         + $"|KAFKA_CONTROLLER_QUORUM_VOTERS=1@k:9093|{Bound},C://:9093|{Told}";
 
     [Theory]
-    [InlineData(3, false, $"{Connect}|{Told}")]
-    [InlineData(3, false, $"{Connect}|{Told}|{Bound}|CONFLUENT_METRICS_ENABLE=false")]
-    [InlineData(3, false, Node)]
-    [InlineData(1, false, Bitnamis)]
-    [InlineData(1, false, $"{Connect}|ALLOW_PLAINTEXT_LISTENER=yes")]
-    [InlineData(1, false, $"{Connect}|KAFKA_ADVERTISED_HOST_NAME=k")]
-    [InlineData(3, true, $"{Connect}|{Told}|{Bound}")]
-    [InlineData(2, false, $"{Connect}|{Told}|{Bound}|KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=2")]
-    public void The_offsets_topic_replication_factor_follows_the_image_or_if_that_is_ambiguous_the_cluster(
-        int replicas, bool fits, string variables)
-    {
-        var settings = Started(Of(variables));
-        Assert.Equal((replicas, fits), (settings.OffsetsTopicReplicationFactor, settings.FitsInternalTopics));
-    }
+    [InlineData(null, $"{Connect}|{Told}")]
+    [InlineData(null, Node)]
+    [InlineData(null, Bitnamis)]
+    [InlineData(null, $"{Connect}|KAFKA_ADVERTISED_HOST_NAME=k")]
+    [InlineData(1, "KAFKA_NUM_PARTITIONS=2")]
+    [InlineData(2, $"{Connect}|{Told}|{Bound}|KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=2")]
+    public void The_offsets_topic_replication_factor_follows_the_cluster_whatever_the_image(
+        int? replicas, string variables) =>
+        Assert.Equal(replicas, Started(Of(variables)).OffsetsTopicReplicationFactor);
 
     [Theory]
     [InlineData($"{Connect}|{Told}", "KAFKA_CFG_NUM_PARTITIONS=7")]

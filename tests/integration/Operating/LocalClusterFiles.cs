@@ -38,7 +38,7 @@ public sealed class LocalClusterFiles : IDisposable
     public void User_edits_to_a_config_file_survive_new_ports_a_moved_folder_and_enabling_security()
     {
         var broker = LocalCluster.Prepare(_folder.At("old"), 1000, 2000).Brokers.First();
-        Edit(broker.Configuration, "min.insync.replicas=2", "# mine, é\r\nmin.insync.replicas = 3");
+        Edit(broker.Configuration, "default.replication.factor=3", "# mine, é\r\ndefault.replication.factor = 2");
         Edit(broker.Configuration, "group.initial.rebalance.delay.ms=0", "");
         Edit(broker.Configuration, "log.dirs=", "log.dirs = ");
         Edit(broker.Configuration, "admin.serverPort=1050", "admin.serverPort=8080");
@@ -50,9 +50,9 @@ public sealed class LocalClusterFiles : IDisposable
 
         broker = cluster.Brokers.First();
         Assert.Contains("# mine, é\r\n", File.ReadAllText(broker.Configuration));
-        string[] keys = ["min.insync.replicas", "group.initial.rebalance.delay.ms", "num.partitions", "listeners",
-            "log.dirs", "zookeeper.set.acl"];
-        Assert.Equal(["3", null, "7", "SASL_SSL://127.0.0.1:3000", broker.DataFolders[0], "true"],
+        string[] keys = ["default.replication.factor", "group.initial.rebalance.delay.ms", "num.partitions",
+            "listeners", "log.dirs", "zookeeper.set.acl"];
+        Assert.Equal(["2", null, "7", "SASL_SSL://127.0.0.1:3000", broker.DataFolders[0], "true"],
             keys.Select(key => Value(broker, key)));
         Assert.Null(Value(cluster.Ensemble.First(), "clientPort"));
         Assert.Equal(8080, broker.AdminPort);
@@ -62,14 +62,14 @@ public sealed class LocalClusterFiles : IDisposable
     public void Edits_stay_in_a_folder_that_has_no_record_of_what_was_written()
     {
         var broker = LocalCluster.Prepare(_folder.Path, 1000, 2000).Brokers.First();
-        Edit(broker.Configuration, "min.insync.replicas=2", "min.insync.replicas=3");
+        Edit(broker.Configuration, "default.replication.factor=3", "default.replication.factor=2");
         Edit(broker.Configuration, "broker-1/data", "disk-2/data");
         Edit(broker.Configuration, "admin.serverPort=1050", "admin.serverPort=8080");
         foreach (var record in Directory.GetFiles(broker.Folder, ".*")) File.Delete(record);
 
         LocalCluster.Prepare(_folder.Path, 3000, 4000);
 
-        Assert.Equal(("3", "8080"), (Value(broker, "min.insync.replicas"), Value(broker, "admin.serverPort")));
+        Assert.Equal(("2", "8080"), (Value(broker, "default.replication.factor"), Value(broker, "admin.serverPort")));
         Assert.EndsWith("disk-2/data", Value(broker, "log.dirs"));
         Assert.Equal("PLAINTEXT://127.0.0.1:3000", Value(broker, "listeners"));
     }

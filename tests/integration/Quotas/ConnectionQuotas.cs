@@ -79,6 +79,7 @@ public sealed class ConnectionQuotas
         [
             "zookeeper.connect=localhost:2181", "listeners=INSIDE://127.0.0.1:1,OUTSIDE://127.0.0.1:2", line,
             "listener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT", "inter.broker.listener.name=INSIDE",
+            "log.dirs=data",
         ]));
         var audit = new AuditLog(NullLoggerFactory.Instance, _clock);
         var rates = new ConnectionRates(() => settings, new(settings.Quotas, _clock, audit), _clock, audit);

@@ -82,7 +82,7 @@ public sealed class HttpsAdminPort : IMonitored
         [
             "zookeeper.connect=h:1", "listeners=PLAINTEXT://h:1", $"ssl.keystore.key={own.KeyPem.Replace('\n', ' ')}",
             $"ssl.keystore.certificate.chain={own.CertificatePem.Replace('\n', ' ')}",
-            $"ssl.truststore.certificates={Ours.Pem.Replace('\n', ' ')}", .. lines,
+            $"ssl.truststore.certificates={Ours.Pem.Replace('\n', ' ')}", "log.dirs=data", .. lines,
         ]));
     }
 

@@ -47,7 +47,7 @@ public sealed class JavasPatterns
     {
         var file = Properties.Parse("f",
         [
-            "zookeeper.connect=h:1", "listeners=SSL://h:1", "security.inter.broker.protocol=SSL",
+            "zookeeper.connect=h:1", "listeners=SSL://h:1", "security.inter.broker.protocol=SSL", "log.dirs=data",
             $"ssl.principal.mapping.rules=RULE:{rule.Replace(@"\", @"\\")}",
         ]);
 

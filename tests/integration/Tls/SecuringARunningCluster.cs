@@ -96,7 +96,7 @@ public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposa
             broker.Settings = BrokerSettings.From(FileOf(
             [
                 $"broker.id={server.Id}", $"zookeeper.connect={cluster.ZooKeeper}", "default.replication.factor=3",
-                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
+                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0", "log.dirs=data",
                 .. _ofBrokers.Select(lines => lines.Replace("HOST:9092", server.Address)
                     .Replace("HOST:9093", $"127.0.0.1:{_securePorts + server.Id}")),
             ]));

@@ -37,11 +37,12 @@ internal sealed class SettingSources(
     private static readonly string[] Overruled =
         ["log.message.timestamp.after.max.ms", "log.message.timestamp.before.max.ms", "security.inter.broker.protocol"];
 
-    /// <summary>Keys whose defaults follow the values of other keys.</summary>
+    /// <summary>Keys whose defaults follow the values of other keys, or the size of the cluster.</summary>
     private static readonly string[] Inherited =
     [
         "transaction.state.log.num.partitions", "transaction.state.log.replication.factor",
-        "transaction.state.log.min.isr", "log.flush.interval.messages",
+        "transaction.state.log.min.isr", "log.flush.interval.messages", "default.replication.factor",
+        "min.insync.replicas", "offsets.topic.replication.factor",
     ];
 
     private static readonly string[] OfMechanisms =
@@ -74,8 +75,8 @@ internal sealed class SettingSources(
                 : form?.Read(value) ?? value;
     }
 
-    /// <summary>Returns a key's sources with the value that applies. A default that follows other keys or the
-    /// cluster's size can differ from the one in the table of keys.</summary>
+    /// <summary>Returns a key's sources with the value that applies. That can differ from the table's default
+    /// if it follows something else.</summary>
     public static List<ConfigSynonym> WithDefault(List<ConfigSynonym> sources, string? value) =>
         sources is [{ Source: FromDefault, Name: var name }] && Inherited.Contains(name)
             ? [Synonym(name, value, FromDefault)]

@@ -25,9 +25,9 @@ public sealed partial class ControllerHost
             call => new CreateTopics(
                 call, [.. request.Topics.Select(NewTopic)], request.TimeoutMs, request.ValidateOnly),
             call => new AnswerTopics(call, NotController(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
-        var topics = (await ActiveStateAsync().ConfigureAwait(false) ?? ControllerState.Initial).Topics;
+        var state = await ActiveStateAsync().ConfigureAwait(false) ?? ControllerState.Initial;
         var asked = request.Topics.ToLookup(t => t.Name);
-        return new() { Topics = [.. answer.Topics.Select(t => ResultOf(t, asked[t.Topic].First(), topics))] };
+        return new() { Topics = [.. answer.Topics.Select(t => ResultOf(t, asked[t.Topic].First(), state))] };
     }
 
     /// <summary>A client that has just started a broker can be faster than the controller's watch.</summary>
@@ -43,20 +43,23 @@ public sealed partial class ControllerHost
             && !named.All(id => s.Brokers.ContainsKey(new(id)));
     }
 
-    private CreatableTopicResult ResultOf(
-        TopicResult result, CreatableTopic asked, IReadOnlyDictionary<string, TopicView> topics)
+    private CreatableTopicResult ResultOf(TopicResult result, CreatableTopic asked, ControllerState state)
     {
         if (result.Error != ControlError.None)
             return new() { Name = result.Topic, Error = (WireError)result.Error, ErrorMessage = result.Message };
         var (partitions, replicas) = asked.Assignments is [var first, ..] lists
             ? (lists.DistinctBy(a => a.Index).Count(), first.BrokerIds.Length)
             : (asked.PartitionCount, asked.ReplicationFactor);
+        var topic = state.Topics.GetValueOrDefault(result.Topic);
+        if (replicas == -1)
+            replicas = topic?.Assignment?.Partitions is [var placed, ..] ? placed.Length
+                : ReplicaCounts.Factor(_settings.DefaultReplicationFactor, Controller.Candidates(state).Count);
         return new()
         {
             Name = result.Topic,
-            TopicId = topics.GetValueOrDefault(result.Topic)?.Id.ToGuid() ?? Guid.Empty,
+            TopicId = topic?.Id.ToGuid() ?? Guid.Empty,
             PartitionCount = partitions == -1 ? _settings.DefaultPartitions : partitions,
-            ReplicationFactor = (short)(replicas == -1 ? _settings.DefaultReplicationFactor : replicas),
+            ReplicationFactor = (short)replicas,
         };
     }
 

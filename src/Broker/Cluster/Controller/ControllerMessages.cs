@@ -33,6 +33,7 @@ public static class ControllerMessages
                 Elr = IdsOf(p.State.Elr),
                 ZkVersion = p.State.Version,
                 Replicas = IdsOf(p.Replicas),
+                AddingReplicas = IdsOf(p.Adding),
                 IsNew = p.IsNew,
             })],
         })],

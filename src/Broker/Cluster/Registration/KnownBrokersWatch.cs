@@ -78,12 +78,12 @@ internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> re
             var next = stored ?? StoredRoster.Empty;
             if (epoch != BrokerEpoch.Unknown) next = next.UpdatedBy(cluster.Self, epoch, _live);
             // Report before writing, in case an ACL denies the write. Skip this if no valid list has ever been stored.
-            if (stored is not null) report(next.Roster);
+            if (stored is not null) Report(next.Roster);
             if (epoch == BrokerEpoch.Unknown || next == stored) return true;
 
             if (stat is not { } old) await client.CreateAsync(Path, DataOf(next)).ConfigureAwait(false);
             else await client.SetDataAsync(Path, DataOf(next), old.Version).ConfigureAwait(false);
-            report(next.Roster);
+            Report(next.Roster);
             return true;
         }
         catch (ZooKeeperException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists)
@@ -91,6 +91,8 @@ internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> re
             return false;
         }
     }
+
+    private void Report(Roster roster) => report(cluster.Roster = roster);
 
     private static Blob DataOf(StoredRoster stored) => Blob.Wrap(ZnodeJson.Json(w =>
     {

@@ -5,6 +5,7 @@ using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using static Reference.Broker.Cluster.SettingSources;
+using static Reference.Replication.ReplicaCounts;
 
 namespace Reference.Broker.Cluster;
 
@@ -51,7 +52,8 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         {
             var own = asked[topic.Name].First().Configs.DistinctBy(c => c.Name)
                 .ToImmutableSortedDictionary(c => c.Name, c => c.Value!, StringComparer.Ordinal);
-            topic.Configs = [.. DescribeTopic(TopicSettings.Of(cluster.Settings, own), synonyms: false)
+            var settings = TopicSettings.Of(cluster.Settings, own);
+            topic.Configs = [.. DescribeTopic(settings, topic.ReplicationFactor, synonyms: false)
                 .Select(c => new CreatedTopicSetting { Name = c.Name, Value = c.Value, Source = c.Source })];
         }
         return response;
@@ -69,8 +71,9 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 
     private DescribeConfigsResult Describe(ConfigResource resource, bool synonyms) => resource.Type switch
     {
-        TopicType when cluster.View.Topics.ContainsKey(resource.Name) =>
-            Found(resource, DescribeTopic(cluster.Configs.Of(resource.Name), synonyms)),
+        TopicType when cluster.View.Topics.TryGetValue(resource.Name, out var partitions) =>
+            Found(resource, DescribeTopic(cluster.Configs.Of(resource.Name),
+                partitions.Values.Select(p => p.Replicas.Length).DefaultIfEmpty().Min(), synonyms)),
         TopicType when !MetadataAnswer.IsTopicName(resource.Name) =>
             Refused(resource, ErrorCode.InvalidTopicException, "No topic can have this name."),
         TopicType => Refused(resource, ErrorCode.UnknownTopicOrPartition, $"The topic {resource.Name} doesn't exist."),
@@ -103,14 +106,16 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         ];
     });
 
-    private IEnumerable<DescribedConfig> DescribeTopic(TopicSettings topic, bool synonyms)
+    /// <param name="replicas">The replicas of the topic's partition that has the fewest.</param>
+    private IEnumerable<DescribedConfig> DescribeTopic(TopicSettings topic, int replicas, bool synonyms)
     {
+        topic = topic with { MinInsyncReplicas = MinInSync(topic.MinInsyncReplicas ?? Unset, replicas) };
         foreach (var (setting, inherited, ofBroker) in TopicDefaults)
         {
             var (name, form) = (setting.Name, setting.Row.Form);
             var own = topic.Overrides.TryGetValue(name, out var stored) && setting.IsAllowed(stored);
             var value = own ? Spell(stored, form, TopicRows[name].Type)
-                : name is "flush.messages" ? setting.Of(topic)
+                : name is "flush.messages" or "min.insync.replicas" ? setting.Of(topic)
                 : inherited;
             var sources = own
                 ? [new() { Name = name, Value = value, Source = FromTopic }, .. ofBroker]
@@ -130,7 +135,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 
     private IEnumerable<DescribedConfig> DescribeBroker(bool synonyms)
     {
-        var (broker, live) = (Sources, cluster.Configs.Broker.Settings);
+        var (broker, live) = (Sources, cluster.Configs.Broker.Settings.FittedTo(cluster.KnownBrokers));
         var names = BrokerKeys.Table.Rows.Where(row => !row.IsPattern).Select(row => row.Name);
         foreach (var name in names.Union(broker.Given).Order(StringComparer.Ordinal))
         {

@@ -127,21 +127,22 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
 
     private CreatableTopic ToCreate(string name) => name switch
     {
-        InternalTopics.ConsumerOffsets => OffsetsTopic.ToCreate(Fitted(name)),
-        InternalTopics.TransactionState => TransactionsTopic.ToCreate(Fitted(name)),
+        InternalTopics.ConsumerOffsets => Fitted(OffsetsTopic.ToCreate),
+        InternalTopics.TransactionState => Fitted(TransactionsTopic.ToCreate),
         _ => new() { Name = name },
     };
 
     /// <summary>Brokers that start together may register a little apart, so they get some time.</summary>
-    private BrokerSettings Fitted(string topic)
+    [Rule("CTRL-TOPIC-12")]
+    private CreatableTopic Fitted(Func<BrokerSettings, CreatableTopic> toCreate)
     {
-        var brokers = cluster.View.Brokers.Count;
-        if (!settings.FitsInternalTopics || clock.NowMs - _startedMs < OtherBrokersMs
-            || brokers == 0 || brokers >= settings.OffsetsTopicReplicationFactor)
-            return settings;
-        log.LogWarning("{Topic} gets {Count} replicas, one for each broker. To demand more, set "
-            + "offsets.topic.replication.factor", topic, brokers);
-        return settings with { OffsetsTopicReplicationFactor = brokers };
+        var full = toCreate(settings);
+        if (clock.NowMs - _startedMs < OtherBrokersMs || cluster.View.Brokers.Count == 0) return full;
+        var fitted = toCreate(settings.FittedTo(cluster.KnownBrokers));
+        if (fitted.ReplicationFactor < full.ReplicationFactor)
+            log.LogWarning("{Topic} gets {Count} replicas, one for each broker. To demand more, set "
+                + "offsets.topic.replication.factor", fitted.Name, fitted.ReplicationFactor);
+        return fitted;
     }
 
     private async Task<ErrorCode> Create(string name)

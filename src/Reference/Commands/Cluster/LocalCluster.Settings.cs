@@ -23,7 +23,7 @@ public sealed partial class LocalCluster
         ["initLimit=67", "syncLimit=7", "zookeeper.session.timeout.ms=1000", "zookeeper.session.timeout.ms=3000"];
 
     private static readonly string[] BrokerDefaults =
-        ["default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0"];
+        ["default.replication.factor=3", "group.initial.rebalance.delay.ms=0"];
 
     private readonly bool _isPatient;
 
