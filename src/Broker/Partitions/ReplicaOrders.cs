@@ -178,8 +178,10 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         {
             Restarted = SetOf(order.Restarted),
         };
-        return (ErrorCode)partition.TakeOrder(
-            new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
+        return (ErrorCode)partition.TakeOrder(new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs)
+        {
+            Adding = SetOf(order.AddingReplicas),
+        });
     }
 
     /// <summary>

@@ -32,8 +32,8 @@ public enum AcknowledgementPoint
     /// could still destroy the record. This is Kafka's default.</summary>
     Appended,
 
-    /// <summary>In this mode, a replica acknowledges a record only after flushing the record to disk. The setting
-    /// <c>flush.messages=1</c> selects this mode.</summary>
+    /// <summary>In this mode, a replica acknowledges a record only after flushing the record to disk. Brokers use it
+    /// unless <c>flush.messages</c> or <c>flush.ms</c> allows unflushed records.</summary>
     Flushed,
 }
 
@@ -78,7 +78,7 @@ public enum ReplicaAlarm
 
 /// <summary>The settings of a topic that affect replication.</summary>
 /// <param name="MinInSync">The number of in-sync replicas that the leader needs to commit records
-/// (min.insync.replicas).</param>
+/// (min.insync.replicas), or 0 if that follows from the number of replicas.</param>
 /// <param name="Acknowledges">The moment from which a replica reports a record as stored.</param>
 public sealed partial record ReplicaSettings(
     int MinInSync, AcknowledgementPoint Acknowledges = AcknowledgementPoint.Appended) : IFingerprinted

@@ -83,6 +83,9 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(16, typeof(RegistrarState), nameof(RegistrarState.IsRestart))]
 [AddedInFormat(16, typeof(PartitionState), nameof(PartitionState.Restarted))]
 [AddedInFormat(16, typeof(LogExtent), nameof(LogExtent.Committed))]
+[AddedInFormat(16, typeof(PartitionOrder), nameof(PartitionOrder.Adding))]
+[AddedInFormat(16, typeof(LeaderAndIsrReceived), nameof(LeaderAndIsrReceived.Adding))]
+[AddedInFormat(16, typeof(ReplicaState), nameof(ReplicaState.Adding))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

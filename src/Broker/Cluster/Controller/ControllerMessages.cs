@@ -34,6 +34,7 @@ public static class ControllerMessages
                 Restarted = IdsOf(p.State.Restarted),
                 ZkVersion = p.State.Version,
                 Replicas = IdsOf(p.Replicas),
+                AddingReplicas = IdsOf(p.Adding),
                 IsNew = p.IsNew,
             })],
         })],
