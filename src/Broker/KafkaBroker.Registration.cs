@@ -21,7 +21,11 @@ public sealed partial class KafkaBroker
             {
                 Rack = settings.Rack,
             };
-        var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost) with { IsRestart = true };
+        var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost) with
+        {
+            IsRestart = true,
+            Flushes = _folders.Logs.All(log => log.Value.Settings.FlushMessages <= 1),
+        };
         RegistrationEvents events = new(Join, OnRegistered, () => OnRegistered(BrokerEpoch.Unknown),
             _folders.MarkTailKept);
         _registrar = new(registration, unregistered, events, clock, logs.CreateLogger("registration"),

@@ -142,7 +142,7 @@ internal static class ControllerJudge
             answer => answer.Partition == id && Controller.ShowsRestore(answer, was.Partitions.GetValueOrDefault(id)));
 
     private static bool MayHaveLost(RegisteredBroker broker, PartitionId id) =>
-        !broker.Registration.TailKept || broker.Registration.Lost.Contains(id);
+        broker.Registration.MayLackTails || broker.Registration.Lost.Contains(id);
 
     /// <summary>Checks that the controller may clear a broker's report of lost records. If it hasn't read a partition's
     /// state yet, the check assumes that all replicas are in the ISR.</summary>

@@ -167,7 +167,13 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         var log = _logs[id];
         Note(() => $"broker {id} starts with a {folder} directory, and {log}");
         (_folders, _reported) = (_folders.SetItem(id, folder), _reported.Remove(id));
-        Register(id, new([]) { IsRestart = true, Lost = new(reportsLoss ? [Partition] : []) });
+        var lostPower = Dice.OneIn(3);
+        Register(id, new([], TailKept: !lostPower)
+        {
+            IsRestart = true,
+            Flushes = lostPower,
+            Lost = new(reportsLoss ? [Partition] : []),
+        });
     }
 
     /// <summary>If the operator marks the log directories, the brokers report the restore as a loss.</summary>

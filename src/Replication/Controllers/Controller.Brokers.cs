@@ -145,6 +145,7 @@ public partial class Controller
     protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) => broker.Registration with
     {
         IsRestart = false,
+        Flushes = false,
         TailKept = true,
         Lost = LostLogs.None,
         ClearedFor = broker.Epoch,

@@ -24,7 +24,7 @@ public sealed partial record ControllerState
                 .Select(c => (c.Partition, Eligible: c.State.Isr.Union(c.State.Elr)))
                 .All(c => c.Eligible.Count == 1 || c.Eligible.All(e =>
                     !step.After.Brokers.TryGetValue(e, out var b)
-                    || (b.Registration.TailKept && !b.Registration.Lost.Contains(c.Partition)))));
+                    || (!b.Registration.MayLackTails && !b.Registration.Lost.Contains(c.Partition)))));
 
     [Rule("CTRL-INV-6")]
     public static readonly Invariant<ControllerState> SuspectBrokersDoNotServe = new("CTRL-INV-6",

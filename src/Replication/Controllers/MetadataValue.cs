@@ -77,6 +77,13 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores this in the extra key <c>restarted</c>.</remarks>
     internal bool IsRestart { get; init; }
 
+    /// <summary>Whether the broker acknowledges only what is on its disk, in all its partitions.</summary>
+    /// <remarks>The znode stores this in the extra key <c>flushes</c>, beside a report of lost tails.</remarks>
+    internal bool Flushes { get; init; }
+
+    /// <summary>Whether a power failure may have taken records that the broker has acknowledged.</summary>
+    internal bool MayLackTails => !TailKept && !Flushes;
+
     /// <summary>True if this registration contains no report of possible data loss.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;
 

@@ -151,6 +151,7 @@ public class Registrar(RegistrarSettings settings)
         var registration = new BrokerRegistration(settings.Endpoints, s.TailKept, settings.Directory, settings.JmxPort)
         {
             IsRestart = s.IsRestart,
+            Flushes = s.Flushes && !s.TailKept,
             Lost = LostOf(s),
             Rack = settings.Rack,
         };

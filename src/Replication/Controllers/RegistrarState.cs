@@ -48,6 +48,9 @@ public sealed partial record RegistrarState(RegistrarPhase Phase, long Session, 
     /// <inheritdoc cref="BrokerRegistration.IsRestart"/>
     internal bool IsRestart { get; init; }
 
+    /// <inheritdoc cref="BrokerRegistration.Flushes"/>
+    internal bool Flushes { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{Phase} session {Session} broker epoch {Epoch}";
 }

@@ -189,7 +189,7 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>Returns the suspects of a partition that show no sign of a loss.</summary>
     internal BrokerSet OnlyRestarted(BrokerSet suspects, BrokerSet lost) =>
         suspects.IsEmpty ? suspects : BrokerSet.Of(suspects.Except(lost).Where(broker =>
-            Brokers.GetValueOrDefault(broker)?.Registration is { IsRestart: true, TailKept: true }));
+            Brokers.GetValueOrDefault(broker)?.Registration is { IsRestart: true, MayLackTails: false }));
 
     /// <inheritdoc/>
     public override string ToString() =>

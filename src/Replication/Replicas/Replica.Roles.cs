@@ -29,8 +29,9 @@ public partial class Replica
             Replicas = i.Replicas,
             Adding = i.Adding.Except(i.State.Isr),
             EnteredEpoch = i.State.LeaderEpoch,
-            // A replica that has left the ISR copies every committed record before it joins again.
-            MayLackRecords = s.MayLackRecords && i.State.Leader != me
+            // A replica that has left the ISR copies every committed record before it joins again. One that is listed
+            // as restarted has lost nothing that it acknowledged, and its log is compared before it leads.
+            MayLackRecords = s.MayLackRecords && i.State.Leader != me && !i.State.Restarted.Contains(me)
                 && (i.State.Isr.Contains(me) || i.State.Elr.Contains(me)),
             AskedEpoch = LeaderEpoch.None,
         };

@@ -47,8 +47,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.Cluster.ProducerIds/<ReadAsync>", "MoveNext", "MayBeRestored"),
         LeftOut("unreported-log", "A replica doesn't say what it has, so none leads after a hot backup.",
             "Broker.Partitions.LeaderAndIsrResponseBuilder", "Of", "NeedsLog"),
-        LeftOut("trusted-backup", "A broker doesn't notice that its folder comes from a backup.",
-            "Broker.KafkaBroker/<OpenLogs>", "MoveNext", "Prepare"),
+        LeftOut("trusted-backup", "A broker doesn't report its restart, so it can lead with a log from a backup.",
+            "Broker.KafkaBroker/<Register>", "MoveNext", "set_IsRestart"),
         LeftOut("stale-date", "A coordinator stores times by the date at which it started.",
             "Broker.Groups.CoordinatorLoop", "get_WallOffsetMs", "get_WallOffsetMs"),
     ];

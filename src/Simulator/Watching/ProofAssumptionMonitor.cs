@@ -88,7 +88,7 @@ internal sealed class ProofAssumptionMonitor(Action<Broken> report)
             if (Reports(now, id)) terms.Suspect(broker);
             else if (before is not null && Reports(before, id)) terms.Readmit(broker);
 
-        static bool Reports(BrokerRegistration one, PartitionId id) => !one.TailKept || one.Lost.Contains(id);
+        static bool Reports(BrokerRegistration one, PartitionId id) => one.MayLackTails || one.Lost.Contains(id);
     }
 
     private PartitionProofMonitor TermsOf(PartitionId id) =>

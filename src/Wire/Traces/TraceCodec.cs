@@ -79,8 +79,9 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(13, typeof(Zab.Vote), nameof(Zab.Vote.Failures))]
 [AddedInFormat(14, typeof(PartitionAnswer), nameof(PartitionAnswer.Extent), nameof(PartitionAnswer.Folder))]
 [AddedInFormat(15, typeof(Zab.Durable), nameof(Zab.Durable.IsRestored))]
-[AddedInFormat(16, typeof(BrokerRegistration), nameof(BrokerRegistration.IsRestart))]
-[AddedInFormat(16, typeof(RegistrarState), nameof(RegistrarState.IsRestart))]
+[AddedInFormat(16, typeof(BrokerRegistration), nameof(BrokerRegistration.IsRestart),
+    nameof(BrokerRegistration.Flushes))]
+[AddedInFormat(16, typeof(RegistrarState), nameof(RegistrarState.IsRestart), nameof(RegistrarState.Flushes))]
 [AddedInFormat(16, typeof(PartitionState), nameof(PartitionState.Restarted))]
 [AddedInFormat(16, typeof(LogExtent), nameof(LogExtent.Committed))]
 [AddedInFormat(16, typeof(PartitionOrder), nameof(PartitionOrder.Adding))]

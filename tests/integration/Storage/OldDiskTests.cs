@@ -19,7 +19,7 @@ public sealed class OldDiskTests : ConfiguredCluster
     {
         var first = await StartAll(1, 2, 3);
         if (isFromBeforeTheTopic) Copy("1", "backup");
-        await Create(first, "t", [1, 2, 3], "min.insync.replicas=2");
+        await Create(first, "t", [1, 2, 3]);
         await Write(first, 0, 10);
         if (!isFromBeforeTheTopic) Copy("1", "backup");
         await Write(first, 10, 100);
@@ -33,11 +33,32 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.Empty(Directory.GetFiles(Folder.Path, "*.set-aside", SearchOption.AllDirectories));
     }
 
+    [Fact, Trait("Rule", "CTRL-REBOOT-5")]
+    public async Task After_a_power_failure_of_all_brokers_two_of_three_serve_all_records()
+    {
+        var first = await StartAll(1, 2, 3);
+        await Create(first, "t", [1, 2, 3]);
+        await Write(first, 0, 10);
+        foreach (var name in (string[])["ensemble", "1", "2"]) Copy(name, $"{name}-at-the-failure");
+        await StopAll(3, 2, 1);
+        foreach (var name in (string[])["1", "2"])
+        {
+            Copy($"{name}-at-the-failure", name);
+            File.WriteAllText(Folder.At($"{name}/.boot-id"), "an earlier boot\n");
+        }
+
+        await RestartEnsemble(() => Copy("ensemble-at-the-failure", "ensemble"));
+        await StartAll(1, 2);
+
+        await Write(await LeaderWithIsrOf(2), 10, 11);
+        Assert.DoesNotContain(_warnings, line => line.Contains("leads with what it has"));
+    }
+
     [Fact, Trait("Rule", "CTRL-LEAD-11")]
     public async Task A_replica_that_has_left_the_ISR_does_not_lead_after_only_the_ensemble_is_restored()
     {
         var first = await StartAll(1, 2, 3);
-        await Create(first, "t", [1, 2, 3], "min.insync.replicas=2");
+        await Create(first, "t", [1, 2, 3]);
         await Write(first, 0, 10);
         Copy("ensemble", "backup");
         await Stop(1);

@@ -9,9 +9,9 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Cluster;
 
 /// <summary>Converts the data of znodes to and from the JSON format of Kafka.</summary>
-/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>restarted</c>, <c>tail_kept</c>, <c>directory</c>,
-/// <c>lost</c>, <c>cleared_for</c>, <c>original_replicas</c> and <c>leftover_replicas</c> don't exist in Kafka. They are
-/// left out if they have their default values.</remarks>
+/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>restarted</c>, <c>tail_kept</c>, <c>flushes</c>,
+/// <c>directory</c>, <c>lost</c>, <c>cleared_for</c>, <c>original_replicas</c> and <c>leftover_replicas</c> don't exist
+/// in Kafka. They are left out if they have their default values.</remarks>
 public static partial class ZnodeJson
 {
     /// <summary>
@@ -158,6 +158,7 @@ public static partial class ZnodeJson
         w.WriteNumber("version", OurRegistrations);
         if (registration.IsRestart) w.WriteBoolean("restarted", true);
         if (!registration.TailKept) w.WriteBoolean("tail_kept", false);
+        if (registration.Flushes) w.WriteBoolean("flushes", true);
         if (registration.Directory.Length > 0) w.WriteString("directory", registration.Directory);
         if (!registration.Lost.IsNone) WriteLost(w, registration.Lost);
         if (registration.ClearedFor != BrokerEpoch.Unknown) w.WriteNumber("cleared_for", registration.ClearedFor.Value);
@@ -201,6 +202,7 @@ public static partial class ZnodeJson
                 : 0)
         {
             IsRestart = json.TryGetProperty("restarted", out var restarted) && restarted.GetBoolean(),
+            Flushes = json.TryGetProperty("flushes", out var flushes) && flushes.GetBoolean(),
             Lost = json.TryGetProperty("lost", out var lost) ? ReadLost(lost) : LostLogs.None,
             ClearedFor = json.TryGetProperty("cleared_for", out var epoch)
                 ? new(epoch.GetInt64())
