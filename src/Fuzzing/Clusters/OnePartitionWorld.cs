@@ -55,8 +55,8 @@ internal abstract class OnePartitionWorld<TSelf>(Rules rules) : RandomWorld<TSel
     /// <summary>The partition's leader stores a new ISR, and notifies the controller.</summary>
     protected void ChangeIsr(BrokerSet isr)
     {
-        if (Stored!.Isr.Equals(isr)) return;
-        var elr = isr.Count < MinInSync ? Stored.Isr.Union(Stored.Elr).Except(isr) : [];
+        var elr = isr.Count < MinInSync ? Stored!.Isr.Union(Stored.Elr).Except(isr) : [];
+        if (Stored!.Isr.Equals(isr) && Stored.Elr.Equals(elr)) return;
         var restarted = Stored.Restarted.Intersection(elr);
         var changed = Stored with { Isr = isr, Elr = elr, Restarted = restarted, Version = Stored.Version + 1 };
         Note(() => $"the leader stores {changed}");

@@ -111,6 +111,8 @@ public partial class Controller
         var leader = KeepsLeader(s, view, current, isr) ? current.Leader : ElectLeader(s, id, view);
         var nextIsr = WithoutStranded(s, id, NextIsr(s, leader, isr), current.Leader, leader);
         var nextElr = NextElr(s, id, leader, isr, elr, nextIsr);
+        // The leader may be dead too, and then the restarted replicas are needed. If it is alive, it empties the ELR.
+        if (isr.Contains(leader) && KnowsElr(s, leader)) nextElr = nextElr.Union(trusted.Restarted);
         var same = leader == current.Leader && nextIsr.Equals(current.Isr) && nextElr.Equals(current.Elr);
         if (same && !view.NeedsNewEpoch && view.Suspects.IsEmpty) return null;
         return new(leader, EpochAfter(current), nextIsr, nextElr, s.Epoch, current.Version + 1)

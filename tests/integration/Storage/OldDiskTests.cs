@@ -33,7 +33,7 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.Empty(Directory.GetFiles(Folder.Path, "*.set-aside", SearchOption.AllDirectories));
     }
 
-    [Fact, Trait("Rule", "CTRL-REBOOT-5")]
+    [Fact, Trait("Rule", "CTRL-REBOOT-5"), Trait("Tier", "Full")]
     public async Task After_a_power_failure_of_all_brokers_two_of_three_serve_all_records()
     {
         var first = await StartAll(1, 2, 3);

@@ -109,6 +109,21 @@ public class LeaderChoiceTests
         Assert.Equal(C, State.Leader);
     }
 
+    [Fact, Trait("Rule", "CTRL-REBOOT-5")]
+    public void A_restarted_replica_stays_a_candidate_beside_an_ISR_that_only_seems_alive()
+    {
+        Create(minInSync: 2);
+        foreach (var id in (BrokerId[])[A, B, C]) _cluster.Kill(id);
+
+        Start(A, "0 0 100 0@0");
+        Start(B, "0 0 10 0@0");
+        _cluster.EndSession(C);
+        _cluster.Run();
+        EndWait();
+
+        Assert.Equal(A, State.Leader);
+    }
+
     [Fact, Trait("Rule", "CTRL-LEAD-4")]
     public void Unclean_ElectLeaders_ends_the_wait_for_reports_and_takes_the_best_log()
     {
