@@ -59,10 +59,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
 
     // A new connection must resend all partitions. So with many, every poll is short.
     private const int ManyPartitions = 1000, WaitOfManyMs = 100;
-    // While the follower flushes, its fetch requests ask the leader to wait only a fraction of the flush's duration so
-    // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
-    // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
-    private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
     private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
     private const int QuietMs = 1000;
 
@@ -73,7 +69,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private readonly Dictionary<PartitionId, EpochEndQuery> _queries = [];
     private readonly HashSet<PartitionId> _changed = [];       // in _fetches, since the last request
     private readonly FetchList _inFlight = new();
-    private readonly Dictionary<PartitionId, long> _flushingSinceMs = [];
+    private readonly StoringReplicas _storing = new(host, PreemptAfterMs);
     private readonly FollowerSession _session = new();
     private readonly LeaderReachability _reachability = new(host, cluster, leader, log, closing);
     private TaskCompletionSource _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -100,6 +96,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                 };
             _changed.Add(partition.Id);
         }
+        _storing.Remove(partition.Id);
         Wake();
     }
 
@@ -111,6 +108,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             Withdraw(partition.Id);
             _queries[partition.Id] = new(partition, epoch, asked);
         }
+        _storing.Remove(partition.Id);
         Wake();
     }
 
@@ -122,6 +120,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             Withdraw(partition.Id);
             _queries.Remove(partition.Id);
         }
+        _storing.Remove(partition.Id);
     }
 
     /// <inheritdoc/>
@@ -255,6 +254,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private async Task FetchAsync(KafkaConnection connection)
     {
         Task newRequest;
+        var mustPollAgain = _storing.HasLate;       // read first, because one may stop being late at any time
         lock (_gate)
         {
             foreach (var id in _changed) _inFlight.Set(id, _fetches.TryGetValue(id, out var fetch) ? fetch : null);
@@ -275,7 +275,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         var version = VersionFor(connection);
         _session.UsesIds = version >= PendingFetch.FirstVersionWithIds;
         _session.IsQuiet = host.Clock.NowMs >= _quietFromMs;
-        var waitMs = Math.Min(Math.Min(NextWaitMs(), pauseMs), HasMany() ? WaitOfManyMs : int.MaxValue);
+        var waitMs = Math.Min(pauseMs, mustPollAgain ? PreemptAfterMs : HasMany() ? WaitOfManyMs : int.MaxValue);
         if (_shortPolls > 0) (waitMs, _shortPolls) = (Math.Min(waitMs, PreemptAfterMs), _shortPolls - 1);
         else _patienceMs = PreemptShortAfterMs;
         var request = _session.NextRequest(host.Settings, cluster.RoleEpoch, _inFlight.All, _inFlight.Touched, waitMs);
@@ -315,7 +315,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
 
         if (answers.Count > BriefWork.MaxPartitions) await SocketThreads.LeaveAsync();
-        if (answers.Count > 0) await host.Do(() => Apply(answers, response)).ConfigureAwait(false);
+        if (answers.Count > 0) await _storing.RunRoundAsync(() => Apply(answers, response)).ConfigureAwait(false);
         else response.Dispose();
     }
 
@@ -344,20 +344,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     [Rule("LOG-ID-2")]
     private short VersionFor(KafkaConnection connection) =>
         connection.VersionOf(_inFlight.HasAllIds ? FetchById : Apis.Fetch);
-
-    /// <summary>Returns how long the leader is allowed to wait for new records before it answers this follower's next
-    /// fetch request. A follower acknowledges records by sending another fetch request, but can have only one request
-    /// in flight. A long wait would therefore delay the acknowledgement of records that are being flushed to disk. So
-    /// the follower asks for a short wait during a flush.</summary>
-    private int NextWaitMs()
-    {
-        foreach (var (id, sinceMs) in _flushingSinceMs)
-            if (_inFlight.All.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs)
-                _flushingSinceMs.Remove(id);
-        if (_flushingSinceMs.Count == 0) return int.MaxValue;
-        var flushingMs = (int)(host.Clock.NowMs - _flushingSinceMs.Values.Max());
-        return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
-    }
 
     /// <summary>Waits for the leader's response to a fetch request, and returns whether the response arrived. If a new
     /// request becomes ready to send during the wait, this method waits at most <c>PreemptAfterMs</c> longer.</summary>
@@ -397,9 +383,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             if (fetched.Request.Partition.Throttled.AsFollower)
                 host.FollowerLimit.Charge(fetched.Bytes.Length, fetched.Request.MayPause);
             if (TryRemove(fetched.Request) && Deliver(fetched)) (parked ??= []).Add(fetched.Request.Partition);
-            if (fetched.Bytes.IsEmpty) continue;
-            var nowMs = _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
-            if (fetched.Request.From >= fetched.Answer.HighWatermark) _quietFromMs = nowMs + QuietMs;
+            if (!fetched.Bytes.IsEmpty && fetched.Request.From >= fetched.Answer.HighWatermark)
+                _quietFromMs = host.Clock.NowMs + QuietMs;
         }
         if (parked is null) response.Dispose();
         else DisposeAfter(parked, response);
@@ -423,10 +408,15 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     {
         var partition = fetched.Request.Partition;
         if (FetchRules.Standard.GoesLast(fetched.Bytes.Length)) partition.FetchPlace = host.NextToken() + 1;
-        var isDropped = partition.IsStalled;
-        if (isDropped) partition.Take(new LeaderUnreachable(fetched.Request.LeaderEpoch));
-        else partition.Receive(fetched.Answer, fetched.Bytes);
-        return partition.IsParked && !isDropped;
+        if (partition.IsStalled)
+        {
+            partition.Take(new LeaderUnreachable(fetched.Request.LeaderEpoch));
+            return false;
+        }
+        if (fetched.Answer.Error == ReplicaError.None) _storing.Add(partition.Id);
+        partition.Receive(fetched.Answer, fetched.Bytes);
+        if (partition.IsParked) _storing.StopWaitingFor(partition.Id);
+        return partition.IsParked;
     }
 
     private void NoteOutcome(PartitionId id, ErrorCode error)

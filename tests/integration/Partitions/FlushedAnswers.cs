@@ -14,8 +14,11 @@ public sealed class FlushedAnswers : IAsyncDisposable
     private static readonly PartitionId T0 = new("t", 0);
     private static readonly int[] All = [1, 2, 3];
 
-    private readonly BrokersOnLoopback _all = new();
+    private readonly StoppableClock _clock = new();
+    private readonly BrokersOnLoopback _all;
     private KafkaConnection? _leader;
+
+    public FlushedAnswers() => _all = new() { Clock = _clock };
 
     public async ValueTask DisposeAsync()
     {
@@ -85,6 +88,21 @@ public sealed class FlushedAnswers : IAsyncDisposable
         }
     }
 
+    [Fact, Trait("Rule", "REPL-FETCH-8")]
+    public async Task Beside_an_idle_partition_a_follower_acknowledges_its_flush_without_any_timer()
+    {
+        var idle = new PartitionId("t", 1);
+        await StartAsync();
+        await _all.SetLeader(idle, leader: 1, epoch: 0, isr: All, replicas: All);
+        await Produce(_leader!, Batch(idle, acks: -1, "v"));
+        await WriteAsync(1);
+
+        _clock.Stop();
+        await WriteAsync(50).WaitAsync(TimeSpan.FromSeconds(60));
+
+        Assert.All(_all.Brokers.Values, broker => Assert.Equal(51, broker.LogOf(T0).RecoveryPoint));
+    }
+
     private async Task StartAsync()
     {
         foreach (var id in All) _all.Start(id);
@@ -96,5 +114,24 @@ public sealed class FlushedAnswers : IAsyncDisposable
     {
         for (var i = 0; i < records; i++)
             Assert.Equal(ErrorCode.None, (await Produce(_leader!, Batch(T0, acks: -1, $"{i}"))).Error);
+    }
+
+    private sealed class StoppableClock : IClock
+    {
+        private long _stoppedUs = long.MaxValue;
+
+        public long NowUs => Math.Min(SystemClock.Instance.NowUs, Volatile.Read(ref _stoppedUs));
+
+        public long NowMs => NowUs / 1000;
+
+        public long WallMs => SystemClock.Instance.WallMs;
+
+        public void Stop() => Volatile.Write(ref _stoppedUs, NowUs);
+
+        public async Task Delay(long ms, CancellationToken cancellation)
+        {
+            await SystemClock.Instance.Delay(ms, cancellation);
+            if (Volatile.Read(ref _stoppedUs) != long.MaxValue) await Task.Delay(Timeout.Infinite, cancellation);
+        }
     }
 }
