@@ -83,7 +83,7 @@ public sealed class EnsembleStorage : IDisposable
             // Even a write to the page cache can stall, so move to the flush thread. The flush needs that switch
             // anyway.
             var logs = WatchedDisk.Beneath(SplitDisk.OfLog(_disk));
-            if (logs is FileDisk files) await files.OnOwnThread();
+            if (logs is FileDisk files) await files.OnOwnThread(StorageNames.Folder);
             else if (logs.SimulatesStalls && LoopScope.IsInsideAny) await Task.Yield();
             for (var i = 0; i < batch.Count;)
             {

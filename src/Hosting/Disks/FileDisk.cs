@@ -12,7 +12,10 @@ public sealed class FileDisk : IDisk, IDisposable
     private const int WouldBlock = 11, WouldBlockOfMac = 35, SharingViolationOfWindows = unchecked((int)0x80070020);
     private const int AccessDeniedOfWindows = unchecked((int)0x80070005), LongestPauseMs = 2048;
 
-    private readonly Flusher _flusher = new();
+    /// <summary>A prime, so that partitions of different topics spread as well as those of one.</summary>
+    private const int Flushers = 17;
+
+    private readonly Flusher[] _flushers = [.. Enumerable.Range(0, Flushers).Select(_ => new Flusher())];
 
     /// <summary>Gives access to a folder, and creates the folder if it doesn't exist.</summary>
     /// <exception cref="DiskException">The folder can't be created.</exception>
@@ -88,7 +91,8 @@ public sealed class FileDisk : IDisk, IDisposable
     {
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
         var share = FileShare.ReadWrite | FileShare.Delete;
-        return new OpenFile(path, full, File.OpenHandle(full, mode, FileAccess.ReadWrite, share), _flusher);
+        var flusher = FlusherOf(Path.GetDirectoryName(path.AsSpan()));
+        return new OpenFile(path, full, File.OpenHandle(full, mode, FileAccess.ReadWrite, share), flusher);
     });
 
     /// <inheritdoc/>
@@ -146,13 +150,23 @@ public sealed class FileDisk : IDisk, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _flusher.Dispose();
+    public void Dispose() => Array.ForEach(_flushers, flusher => flusher.Dispose());
 
-    /// <summary>Code that awaits the result continues on the thread that flushes this disk's files.</summary>
-    internal Flusher.Turn OnOwnThread() => new(_flusher);
+    /// <summary>Code that awaits the result continues on the thread that flushes a folder's files.</summary>
+    internal Flusher.Turn OnOwnThread(string folder) => new(FlusherOf(folder));
 
     /// <summary>Returns the descriptor of a file that <see cref="IFile.Lend"/> has returned, or else null.</summary>
     internal static SafeFileHandle? HandleOfLent(IFile file) => (file as OpenFile)?.Lender;
+
+    /// <summary>Different folders are flushed at the same time, because a disk and a file system's journal serve many
+    /// flushes in little more time than one. A file keeps to one thread, since Linux tells only one of two concurrent
+    /// flushes that a write has failed.</summary>
+    private Flusher FlusherOf(ReadOnlySpan<char> folder)
+    {
+        var number = 0;
+        foreach (var c in folder) number = (number * 10 + c) % Flushers;
+        return _flushers[number];
+    }
 
     private string Full(string path) => Path.Combine(Root, path);
 
