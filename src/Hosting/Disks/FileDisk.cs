@@ -53,7 +53,7 @@ public sealed class FileDisk : IDisk, IDisposable
             try
             {
                 var drive = new DriveInfo(Root);
-                return drive.TotalSize > 0 ? (drive.TotalSize, drive.AvailableFreeSpace) : null;
+                return drive.TotalSize > 0 ? (drive.TotalSize, ReservedBlocks.UsableBytes(Root, drive)) : null;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
             {

@@ -53,6 +53,21 @@ public sealed class FullDisks
         await Operator.Until(async () => await ProduceAt(port, "small") == ErrorCode.None);
     }
 
+    [SmallDiskTheory, InlineData(0), InlineData(65534), Trait("Rule", "LIMIT-DISK-11")]
+    public void The_reserved_blocks_of_ext4_count_as_free_if_the_broker_can_write_them(int reservedFor)
+    {
+        using var folder = new TemporaryFolder();
+        using var disk = new SmallDisk(megabytes: 128, folder.At("image"), reservedFor);
+        var files = Reference.Hosting.FileDisk.At(disk.Path);
+        disk.Fill((int)(new DriveInfo(disk.Path).AvailableFreeSpace >> 20) - 1);
+
+        var isFull = new Broker.Storage.DiskReserve(files).IsFull;
+
+        var failure = Record.Exception(() => File.WriteAllBytes($"{disk.Path}/more", new byte[40 << 20]));
+        Assert.Equal(failure is not null, isFull);
+        Assert.True(new Broker.Storage.DiskReserve(files).IsFull);
+    }
+
     [SmallDiskFact, Trait("Rule", "LIMIT-DISK-12")]
     public async Task A_broker_serves_its_other_log_folder_while_one_is_full()
     {

@@ -30,6 +30,14 @@ internal sealed class SmallDisk : IDisposable
         if (error is not null) throw new IOException(error);
     }
 
+    /// <summary>Makes an ext4 file system in a file, which reserves half of its blocks for one user.</summary>
+    public SmallDisk(int megabytes, string image, int reservedFor)
+    {
+        var error = Run("mkfs.ext4", "-q", "-b", "4096", "-m", "50", image, $"{megabytes}m")
+            ?? Run("mount", "-o", $"loop,resuid={reservedFor}", image, _folder.Path);
+        if (error is not null) throw new IOException(error);
+    }
+
     /// <summary>Null if this machine can mount disks. Otherwise, a message that says why it can't.</summary>
     public static string? SkipReason => MountError.Value;
 
