@@ -28,7 +28,22 @@ public sealed partial class HostedPartition
         var (before, isCheckpoint) = (State, alarm == ReplicaAlarm.Checkpoint);
         if (IsStalled || (isCheckpoint && ReferenceEquals(before, _checkpointed))) host.Timers.SetAlarm(this, alarm);
         else if (Take(new AlarmFired(alarm, host.Clock.NowMs)) is null && isCheckpoint)
+        {
             _checkpointed = ReferenceEquals(before, State) ? before : null;
+            RenewSnapshot(State.Log.CheckpointedHighWatermark);
+        }
+    }
+
+    private void RenewSnapshot(long checkpointed)
+    {
+        if (IsParked || IsDeleted || IsDiskFull || !log.IsSnapshotDue(checkpointed)) return;
+        InBackground(
+            log =>
+            {
+                log.RenewSnapshot(checkpointed);
+                return true;
+            },
+            _ => { });
     }
 
     internal void LookForSuccessor(BrokerSet fetching)

@@ -99,9 +99,13 @@ public sealed partial class PartitionLog
             if (isDurable && !(epochs.Entries.IsEmpty && segment.Log.Length > 0))
                 return SegmentRecovery.CheckDurable(segment, settings, log);
             if (!isDurable && isLast) segment.Log.Flush();      // It may have been truncated.
+            // Only a log that this broker has written itself is sure to have all its epochs in their file.
+            var trustedBelow = lostPower || entry is null || epochs.Entries.IsEmpty || segment.IsIndexing
+                ? 0
+                : Math.Max(recoveryPoint, entry.Durable);
             if (isDurable || next is not null) segment.BeginIndexing();
             var hasLost = SegmentRecovery.Rebuild(segment, settings, isDurable ? long.MaxValue : recoveryPoint, isLast,
-                CollectEpoch, log, failure);
+                CollectEpoch, log, failure, trustedBelow);
             if (next is not null) segment.Seal();
             segment.EndIndexing();
             return hasLost;

@@ -7,7 +7,11 @@ namespace Reference.Broker.Storage;
 /// <summary>Keeps track of the producers and transactions in the log.</summary>
 public sealed partial class PartitionLog
 {
+    private const int BytesPerSnapshot = 4 << 20, SnapshotsPerSegment = 4, LogBytesPerSnapshotByte = 16;
+
     private ProducerFiles _producerFiles = null!;
+    private (long Offset, byte[] Bytes)? _heldSnapshot;     // waits for a checkpoint of the high watermark
+    private long _bytesSinceSnapshot, _snapshotBytes;
     private long _highWatermark;        // the latest that this log was told
 
     internal LogProducers Producers { get; private set; } = new();
@@ -16,6 +20,26 @@ public sealed partial class PartitionLog
     internal TransactionIndex Transactions => Producers.Transactions;
 
     internal AbortedTransactionList Aborted => _producerFiles.AbortedOf(Producers);
+
+    private bool HasGrownSinceSnapshot => _bytesSinceSnapshot > Math.Max(
+        Math.Min(BytesPerSnapshot, Settings.SegmentBytes / SnapshotsPerSegment),
+        _snapshotBytes * LogBytesPerSnapshotByte);
+
+    /// <summary>Returns whether <see cref="RenewSnapshot"/> has something to do.</summary>
+    internal bool IsSnapshotDue(long checkpointed) =>
+        _heldSnapshot is { } held ? held.Offset <= checkpointed : HasGrownSinceSnapshot;
+
+    /// <summary>Snapshots the producers of a growing segment, so that a start needn't read all of it. A start can't use
+    /// a snapshot above the checkpointed high watermark, so until then the earlier one stays.</summary>
+    [Rule("LOG-TXN-1")]
+    internal void RenewSnapshot(long checkpointed)
+    {
+        while (IsSnapshotDue(checkpointed))
+        {
+            if (_heldSnapshot is var (offset, bytes)) StoreSnapshot(offset, bytes);
+            else _heldSnapshot = (EndOffset, TakeSnapshot());
+        }
+    }
 
     /// <summary>Lets the log forget the transactions whose markers are committed.</summary>
     internal void NoteHighWatermark(long offset)
@@ -50,6 +74,7 @@ public sealed partial class PartitionLog
     /// <summary>Takes note of batches that have just been appended.</summary>
     private void NoteProducers(ReadOnlySpan<byte> batches)
     {
+        _bytesSinceSnapshot += batches.Length;
         for (RecordBatch batch; !batches.IsEmpty; batches = batches[batch.Size..])
         {
             batch = new(batches);
@@ -80,6 +105,7 @@ public sealed partial class PartitionLog
         _producerFiles.DeleteSnapshots(offset => offset > EndOffset);
         (Producers, var from) = _producerFiles.Load(_segments[0].BaseOffset, Math.Min(upTo, EndOffset));
         _producerFiles.DropSpareSnapshots(_segments, loaded: from);
+        _bytesSinceSnapshot = from < EndOffset ? Active.Size : 0;
         byte[]? snapshot = null;
         _producerFiles.StoreAborted(_segments, segment =>
         {
@@ -116,8 +142,20 @@ public sealed partial class PartitionLog
     [Rule("LOG-TXN-1")]
     private void SnapshotProducers(long offset)
     {
-        if (offset == 0) return;
-        _producerFiles.WriteSnapshot(offset, Producers.FormatSnapshot());
+        if (offset > 0) StoreSnapshot(offset, TakeSnapshot());
+    }
+
+    private byte[] TakeSnapshot()
+    {
+        var bytes = Producers.FormatSnapshot();
+        (_bytesSinceSnapshot, _snapshotBytes) = (0, bytes.Length);
+        return bytes;
+    }
+
+    private void StoreSnapshot(long offset, byte[] bytes)
+    {
+        _heldSnapshot = null;
+        _producerFiles.WriteSnapshot(offset, bytes);
         var needed = _segments.Select(segment => segment.BaseOffset).Append(offset).ToHashSet();
         _producerFiles.DropSnapshots(other => !needed.Contains(other));
     }

@@ -158,6 +158,7 @@ public sealed partial class PartitionLog : IDisposable
             var end = offset <= StartOffset || BatchStartAt(offset) == offset ? offset : kept;
             LowerLedger(kept);
             _truncations++;
+            _heldSnapshot = null;
             ForgetCompactions(offset);
             _cursors.Clear();
             _producerFiles.DropSnapshots(other => other > offset);
@@ -187,6 +188,7 @@ public sealed partial class PartitionLog : IDisposable
         Settle();
         LowerLedger(0);      // A crash in this method can leave any number of the old segments, or none.
         _truncations++;
+        (_heldSnapshot, _bytesSinceSnapshot) = (null, 0);
         ForgetCompactions(truncation: 0);
         _cursors.Clear();
         _producerFiles.DropSnapshots(_ => true);

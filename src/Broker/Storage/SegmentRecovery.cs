@@ -46,11 +46,12 @@ public static class SegmentRecovery
         Rebuild(segment, settings, recoveryPoint, isLast, onBatch, log, failure: null);
 
     /// <param name="failure">The power failure that may have torn any unflushed page, or null.</param>
+    /// <param name="trustedBelow">The offset below which neither the batches nor the indexes need a check.</param>
     [Rule("LOG-RECOVER-1"), Rule("LOG-RECOVER-2")]
     internal static bool Rebuild(Segment segment, LogSettings settings, long recoveryPoint, bool isLast,
-        Action<int, long> onBatch, ILogger log, PowerFailure? failure)
+        Action<int, long> onBatch, ILogger log, PowerFailure? failure, long trustedBelow = 0)
     {
-        using var scanner = Reindex(segment, settings, onBatch);
+        using var scanner = ReindexTail(segment, settings, trustedBelow) ?? Reindex(segment, settings, onBatch);
         if (scanner.Fault is not { } fault) return false;
         if (scanner.FollowsMisplacedBatch) throw Misplaced(segment, fault);
         if (segment.NextOffset < recoveryPoint || !isLast) return ReportMissingEnd(segment, scanner, log);
@@ -133,11 +134,42 @@ public static class SegmentRecovery
         return false;
     }
 
+    /// <summary>Keeps the index entries below an offset, and reads on from the last one that gives the largest
+    /// timestamp so far. Returns null if the log doesn't confirm the entries.</summary>
+    [Rule("LOG-RECOVER-8")]
+    private static BatchScanner? ReindexTail(Segment segment, LogSettings settings, long below)
+    {
+        var (offsets, times) = (segment.OffsetIndex, segment.TimeIndex);
+        if (below <= segment.BaseOffset || !offsets.HasWholeEntries || !times.HasWholeEntries) return null;
+        times.Truncate(below);
+        var (latest, entry) = (times.Last, offsets.EntryUpTo(times.Last.Offset));
+        if (times.Count == 0 || entry < 0 || !Confirms(segment, latest)) return null;
+
+        var scanner = BatchScanner.Near(segment, latest.Offset);
+        if (scanner.Position > 0 && offsets.At(entry) == (scanner.LastOffset, scanner.Position))
+        {
+            offsets.KeepFirst(entry + 1);
+            offsets.IsUnflushed = times.IsUnflushed = true;
+            segment.Restore(scanner.Position, scanner.BaseOffset, FirstTimestamp(segment));
+            IndexRest(segment, settings, scanner, (_, _) => { });
+            if (segment.NextOffset > latest.Offset) return scanner;
+        }
+        scanner.Dispose();
+        return null;
+    }
+
     private static BatchScanner Reindex(Segment segment, LogSettings settings, Action<int, long> onBatch)
     {
         segment.Reset();
-        segment.BeginGathering();
         var scanner = new BatchScanner(segment, 0);
+        IndexRest(segment, settings, scanner, onBatch);
+        return scanner;
+    }
+
+    private static void IndexRest(Segment segment, LogSettings settings, BatchScanner scanner,
+        Action<int, long> onBatch)
+    {
+        segment.BeginGathering();
         while (scanner.MoveNext(verify: true))
         {
             onBatch(scanner.LeaderEpoch, scanner.BaseOffset);
@@ -145,7 +177,6 @@ public static class SegmentRecovery
                 settings.IndexIntervalBytes);
         }
         segment.EndGathering();
-        return scanner;
     }
 
     private static long FirstTimestamp(Segment segment)
