@@ -13,11 +13,12 @@ internal static class BrokerFile
     /// <summary>Reports a setting that Kafka refuses, but with which older releases ran.</summary>
     public delegate void Objection(string key, string fault);
 
-    public static BrokerSettings Read(Properties p)
+    /// <param name="logDir">The log folder of a simulated server, whose file names none.</param>
+    public static BrokerSettings Read(Properties p, string logDir = "")
     {
         var providers = new ConfigProviders(p);
         providers.ReplaceAll();
-        var settings = ObeyedKeys.Defaults;
+        var settings = ObeyedKeys.Defaults with { LogDir = logDir };
         foreach (var key in ObeyedKeys.All.Where(key => key.With is not null))
         {
             var value = key.Row.MayBeEmpty && p.FindEvenEmpty(key.Name) is "" ? "" : p.Find(key.Name, key.Row.Form!);

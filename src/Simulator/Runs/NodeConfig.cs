@@ -82,11 +82,9 @@ internal sealed class NodeConfig(ClusterSimulation run)
                 + $"user_{User}=\"{RestrictedUser.Password}\" "
                 + $"user_{RestrictedUser.User}=\"{RestrictedUser.Password}\";",
         ];
-        return BrokerSettings.From(Properties.Parse("server.properties",
-        [
-            $"node.id={id}", "log.dirs=data", "controller.listener.names=CONTROLLER", .. lines,
-            .. IsSecured ? login : [],
-        ]));
+        var file = Properties.Parse("server.properties",
+            [$"node.id={id}", "controller.listener.names=CONTROLLER", .. lines, .. IsSecured ? login : []]);
+        return file.Gather(() => BrokerFile.Read(file, logDir: "data"));
     }
 
     private bool IsSecured => run.Plan.Mix!.IsSecured;
