@@ -24,7 +24,7 @@ public sealed partial class KafkaBroker
         var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost) with
         {
             IsRestart = true,
-            Flushes = _folders.Logs.All(log => log.Value.Settings.FlushMessages <= 1),
+            Flushes = _folders.All.All(folder => folder.FlushMark.IsSet),
         };
         RegistrationEvents events = new(Join, OnRegistered, () => OnRegistered(BrokerEpoch.Unknown),
             _folders.MarkTailKept);

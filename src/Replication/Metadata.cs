@@ -95,7 +95,8 @@ public sealed partial record PartitionState(BrokerId Leader, LeaderEpoch LeaderE
     public BrokerSet LastKnown { get; init; } = BrokerSet.Empty;
 
     /// <summary>The members of the ELR that have restarted since they were in sync. They lead only after a comparison
-    /// of logs, because their disks may be older than they were.</summary>
+    /// of logs, because their disks may be older than they were. The ISR's only member is listed too while other logs
+    /// are still to be compared with its own (CTRL-LEAD-13).</summary>
     internal BrokerSet Restarted { get; init; } = BrokerSet.Empty;
 
     /// <inheritdoc/>

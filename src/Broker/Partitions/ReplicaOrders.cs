@@ -293,6 +293,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
     /// batches.</summary>
     private void ChangeSettings(PartitionId id, PartitionLog log, HostedTopic topic)
     {
+        if (topic.OfReplicas.Acknowledges != AcknowledgementPoint.Flushed) folders.HomeOf(id)!.FlushMark.Withdraw();
         log.Settings = topic.OfLogs;
         Volatile.Write(ref _publishedSettings, _publishedSettings.SetItem(id, log.Settings));
     }

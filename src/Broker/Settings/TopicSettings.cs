@@ -156,7 +156,7 @@ public sealed record TopicSettings
             SegmentMs = Number("segment.ms", broker.LogRollMs),
             IndexIntervalBytes = (int)Number("index.interval.bytes", broker.LogIndexIntervalBytes),
             FlushMessages =
-                Own("flush.messages") ?? broker.LogFlushIntervalMessages ?? (flushMs is null ? 1 : long.MaxValue),
+                Own("flush.messages") ?? broker.LogFlushIntervalMessages ?? (flushMs is null or 0 ? 1 : long.MaxValue),
             LogAppendTime = Text("message.timestamp.type", broker.LogMessageTimestampType) == "LogAppendTime",
             TimestampDifferenceMaxMs =
                 Number("message.timestamp.difference.max.ms", broker.LogMessageTimestampDifferenceMaxMs),

@@ -27,7 +27,7 @@ public sealed partial class LogFolder
         if (!faults.HasAny) CompareLogStarts();
         _ledger = LogLedger.Open(_disk, forgotten);
         _journal = new(_disk, found.Notes);
-        SetAside = new(_disk);
+        (SetAside, FlushMark) = (new(_disk), new(_disk));
         if (found.HasBeenAway && found.Listed.Count > 0) DistrustLogs();
     }
 
@@ -127,6 +127,7 @@ public sealed partial class LogFolder
         ApplyJournal(found, settingsOf);
         if (_disk.Exists(RestoredFolder.Mark)) _restored.UnionWith(_logs.Keys);
         if (TailKept) MarkTailKept();
+        if (TailKept && _logs.Values.All(log => log.Settings.FlushMessages <= 1)) FlushMark.Set();
         _disk.Delete(CleanShutdown);
         _disk.FlushFolder("");
     }

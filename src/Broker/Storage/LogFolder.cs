@@ -55,6 +55,8 @@ public sealed partial class LogFolder
 
     internal SetAsideRecords SetAside { get; }
 
+    internal FlushMark FlushMark { get; }
+
     /// <summary>Null if nobody watches the disk's free space.</summary>
     internal DiskReserve? Reserve { get; set; }
 

@@ -11,13 +11,19 @@ internal sealed class SetAsideRecords(IDisk disk)
 {
     public const string Suffix = ".set-aside";
 
+    /// <summary>Marks a compacted log's files. Its leader may only have copied a log in which compaction had removed the
+    /// end of a leader epoch, which looks the same as a loss. No topic's name has this character.</summary>
+    private const string MaybeSuperseded = "+compacted";
+
     private const int CopyBytes = 1 << 20;
 
-    private ImmutableList<string> _names =
-        [.. disk.List("").Where(name => name.EndsWith(Suffix, StringComparison.Ordinal))];
+    private const string Unfinished = ".set-part";
+
+    private ImmutableList<string> _names = Survey(disk);
 
     /// <summary>A message for the operator, or null if there is no such file.</summary>
-    public string? Trouble => Volatile.Read(ref _names).Find(disk.Exists) is { } name
+    public string? Trouble => Volatile.Read(ref _names)
+        .Find(name => !name.Contains(MaybeSuperseded, StringComparison.Ordinal) && disk.Exists(name)) is { } name
         ? $"{LogFiles.Shown(disk, name)} has committed records that the leader of their partition lacks. Read it with "
             + "dump-log, and move it out of log.dirs"
         : null;
@@ -28,20 +34,36 @@ internal sealed class SetAsideRecords(IDisk disk)
         : null;
 
     /// <summary>Copies a log's records from an offset on, and returns the paths once the files are on disk.</summary>
-    public List<string> Add(PartitionId partition, IEnumerable<Segment> segments, long from)
+    public List<string> Add(PartitionId partition, PartitionLog log, long from)
     {
-        List<string> names =
-            [.. segments.Where(one => one.NextOffset > from && one.Size > 0).Select(one => Copy(partition, one, from))];
+        List<string> names = [.. log.Segments.Where(segment => segment.NextOffset > from && segment.Size > 0)
+            .Select(segment => Copy(partition, segment, from, log.Settings.Compacts ? MaybeSuperseded : ""))];
         disk.FlushFolder("");
         ImmutableInterlocked.Update(ref _names, all => all.AddRange(names));
         return names.ConvertAll(name => LogFiles.Shown(disk, name));
     }
 
-    private string Copy(PartitionId partition, Segment segment, long from)
+    /// <summary>Lists the files. An interrupted copy goes, because its records are still in their log.</summary>
+    private static ImmutableList<string> Survey(IDisk disk)
+    {
+        var names = disk.List("").ToLookup(Path.GetExtension);
+        foreach (var name in names[Unfinished]) disk.Delete(name);
+        return [.. names[Suffix]];
+    }
+
+    private string Copy(PartitionId partition, Segment segment, long from, string kind)
     {
         var first = Math.Max(from, segment.BaseOffset);
-        var name = LogFiles.NameAside(partition, string.Create(CultureInfo.InvariantCulture, $".{first}{Suffix}"));
-        var (start, buffer) = (segment.Find(first).Position, new byte[Math.Min(CopyBytes, segment.Size)]);
+        var name = LogFiles.NameAside(partition, $"{kind}.{first.ToString(CultureInfo.InvariantCulture)}{Suffix}");
+        var unfinished = Path.ChangeExtension(name, Unfinished);
+        Write(unfinished, segment, segment.Find(first).Position);
+        disk.Rename(unfinished, name);
+        return name;
+    }
+
+    private void Write(string name, Segment segment, int start)
+    {
+        var buffer = new byte[Math.Min(CopyBytes, segment.Size)];
         using var file = disk.Open(name, create: true);
         for (long at = start; at < segment.Size; at += buffer.Length)
         {
@@ -51,6 +73,5 @@ internal sealed class SetAsideRecords(IDisk disk)
             file.Write(at - start, piece);
         }
         file.Flush();
-        return name;
     }
 }

@@ -212,6 +212,8 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
             _hasShownRestore |= Stored!.LeaderEpoch < _logs[id].KnownEpoch && !HasNoCandidate(Stored);
             return answer with { Error = ErrorCode.StaleControllerEpoch, Extent = _logs[id].Extent };
         }
+        Require("CTRL-LEAD-12", "a leader has all committed records, even if one disk has come back older",
+            state.Leader != id || _mayLose || _logs[id].Covers(_committed), DescribeLogs);
         Change(id, log => (state.Leader == id ? log.AsComplete() : log) with { KnownEpoch = state.LeaderEpoch });
         if (folder == FolderState.Full && state.Isr.Count > 1 && state.Isr.Contains(id))
             return answer with { Error = ErrorCode.KafkaStorageError };
@@ -229,8 +231,6 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         if (before.Leader == after.Leader)
             Require("CTRL-DISK-4", "a follower with a working disk stays in the ISR",
                 before.Isr.Except(after.Isr).All(id => !WithRoom.Contains(id) || HasReport(id)));
-        Require("CTRL-LEAD-12", "a leader has all committed records, even if one disk has come back older",
-            _mayLose || _logs[after.Leader].Covers(_committed), DescribeLogs);
         Reach(OutvotesOldDisk, !_mayLose && before.Restarted.Any(id => !_logs[id].Covers(_committed)));
         if (!HasNoCandidate(before)) return;
 
@@ -248,7 +248,8 @@ internal sealed class DiskWorld(Rules rules) : OnePartitionWorld<DiskWorld>(rule
         Require("CTRL-DISK-3", "the stored epoch catches up with the one that the replicas know",
             Usable.All(id => _logs[id].KnownEpoch <= state.LeaderEpoch), () => $"{state}");
         Require("CTRL-DISK-4", "a live ISR member leads, and a full replica is in the ISR only if it is alone",
-            state.Leader == BrokerId.None ? !state.Isr.Any(Usable.Contains) : Usable.Contains(state.Leader)
+            state.Leader == BrokerId.None ? !state.Isr.Except(state.Restarted).Any(Usable.Contains)
+                : Usable.Contains(state.Leader)
                 && (state.Isr.IsSubsetOf(WithRoom) || state.Isr.Equals(BrokerSet.Of([state.Leader]))),
             () => $"{state}, although {Usable} can serve and {WithRoom} have room");
         Reach(FullLeads, Usable.Except(WithRoom).Contains(state.Leader));

@@ -33,12 +33,12 @@ internal class KafkaOrderRules(BrokerId me, Replica replica)
         (order.Partition,
             stored?.LeaderEpoch == order.State.LeaderEpoch ? stored.Elr.Except(order.State.Isr) : order.State.Elr);
 
-    /// <summary>A broker examines only its current registration. Once that reports no loss, the broker stops reading
-    /// it.</summary>
+    /// <summary>A broker examines only its current registration. Once that reports nothing, the broker stops reading
+    /// it. Kafka's controller has no use for the report of a restart, which would mislead a later one of ours.</summary>
     [Rule("CTRL-MIX-15")]
     protected virtual Step OnRegistration(KafkaOrderState s, RegisteredBroker own, BrokerEpoch mine)
     {
-        if (own.Registration.ReportsNoLoss) return new(s with { Clean = own.Epoch }, []);
+        if (own.Registration.IsAdmitted) return new(s with { Clean = own.Epoch }, []);
         return own.Epoch == mine ? new(s, [new ReadOwnReplicas(own)]) : new(s, [], "the registration has changed");
     }
 
@@ -64,7 +64,7 @@ internal class KafkaOrderRules(BrokerId me, Replica replica)
         var (own, report) = (i.Asked.Own, i.Asked.Own.Registration);
         var eligible = i.Asked.Replicas.Where((r, at) => replica.KeepsReport(r.State, i.Elrs[at])).Select(r => r.Id);
         var kept = i.Asked.Kept.Concat(eligible).ToImmutableSortedSet();
-        if (kept.IsEmpty) return Rewrite(report with { TailKept = true, Lost = LostLogs.None, ClearedFor = own.Epoch });
+        if (kept.IsEmpty) return Rewrite(report.ClearedAt(own.Epoch));
 
         var lost = report.Lost.Partitions.RemoveAll(id => !kept.Contains(id));
         return lost.Length < report.Lost.Partitions.Length ? Rewrite(report with { Lost = new(lost) }) : new(s, []);

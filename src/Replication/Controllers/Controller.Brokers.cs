@@ -142,14 +142,8 @@ public partial class Controller
     /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. If the broker
     /// registers again while the controller is writing this copy to ZooKeeper, the write can overwrite the new
     /// registration. The copy contains the old broker epoch, so the controller can detect this mistake later.</summary>
-    protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) => broker.Registration with
-    {
-        IsRestart = false,
-        Flushes = false,
-        TailKept = true,
-        Lost = LostLogs.None,
-        ClearedFor = broker.Epoch,
-    };
+    protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) =>
+        broker.Registration.ClearedAt(broker.Epoch);
 
     /// <summary>A broker that may have lost data reports this in its registration znode. This method returns whether
     /// the controller can clear the report now. ZooKeeper must first have stored the new leaders and ISRs of the

@@ -48,7 +48,8 @@ public partial class Controller
             select (Id: answer.Partition, Log: answer.Extent!, order.State);
         foreach (var (id, log, state) in reports)
         {
-            var isNeeded = !HasNoCandidate(state) && !ChoiceFor(s, id, s.Partitions[id]).HasEnoughReports();
+            var isNeeded = !HasNoCandidate(state) && !s.Partitions[id].Extents.ContainsKey(m.Broker)
+                && !ChoiceFor(s, id, s.Partitions[id]).HasEnoughReports();
             next = WithPartition(next with { ToCheck = next.ToCheck.Add(id) }, id, view => view with
             {
                 Extents = view.Extents.SetItem(m.Broker, log),
@@ -71,9 +72,9 @@ public partial class Controller
         var stuck = due.Where(id => !next.Topics[id.Topic].Deleting && next.Partitions[id].State is not null)
             .Select(id => ChoiceFor(next, id, next.Partitions[id]))
             .Where(choice => choice.Leader(acceptsLoss: false) == BrokerId.None).ToImmutableArray();
-        var missing = BrokerSet.Of(stuck.SelectMany(choice => choice.Candidates.Where(r => !choice.Live.Contains(r))));
-        return missing.IsEmpty ? Done(next)
-            : Done(next, new ReportMissingLogs(stuck[0].Partition, stuck.Length, missing));
+        var missing = BrokerSet.Of(stuck.SelectMany(one => one.Candidates.Where(r => !one.Logs.ContainsKey(r))));
+        return stuck is [var first, ..] ? Done(next, new ReportMissingLogs(first.Partition, stuck.Length, missing))
+            : Done(next);
     }
 
     private static Effect? DamageReport(PartitionView view, PartitionChange change) =>

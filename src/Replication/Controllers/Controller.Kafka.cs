@@ -37,7 +37,10 @@ public partial class Controller
         if (!IsKafka(s, broker) || view.State is not { Isr: var isr, Elr: var elr }) return view;
 
         var suspect = view with { Suspects = view.Suspects.Add(broker) };
-        if (elr.Contains(broker)) return suspect with { Lost = view.Lost.Add(broker) };
+        var restarted = view.State.Restarted.Union(s.OnlyRestarted(view.Suspects, view.Lost).Intersection(isr));
+        // It reports no log, so it can't be compared with a replica of ours that has only restarted.
+        if (elr.Contains(broker) || (isr.Contains(broker) && restarted.Any(other => IsLive(s, other))))
+            return suspect with { Lost = view.Lost.Add(broker) };
         return isr.Contains(broker) && isr.Except(suspect.Suspects).Any(other => IsLive(s, other)) ? suspect : view;
     }
 

@@ -108,19 +108,43 @@ public partial class Controller
     {
         var trusted = AfterReports(s, view, current);
         var (isr, elr) = (trusted.Isr, trusted.Elr);
-        var leader = KeepsLeader(s, view, current, isr) ? current.Leader : ElectLeader(s, id, view);
+        var leader = KeepsLeader(s, view, current, isr) && !MustCompareAgain(view, current)
+            ? current.Leader
+            : ElectLeader(s, id, view);
         var nextIsr = WithoutStranded(s, id, NextIsr(s, leader, isr), current.Leader, leader);
         var nextElr = NextElr(s, id, leader, isr, elr, nextIsr);
         // The leader may be dead too, and then the restarted replicas are needed. If it is alive, it empties the ELR.
-        if (isr.Contains(leader) && KnowsElr(s, leader)) nextElr = nextElr.Union(trusted.Restarted);
+        if (isr.Contains(leader) && KnowsElr(s, leader)) nextElr = nextElr.Union(trusted.Restarted).Except(nextIsr);
         var same = leader == current.Leader && nextIsr.Equals(current.Isr) && nextElr.Equals(current.Elr);
         if (same && !view.NeedsNewEpoch && view.Suspects.IsEmpty) return null;
         return new(leader, EpochAfter(current), nextIsr, nextElr, s.Epoch, current.Version + 1)
         {
             LastKnown = leader == BrokerId.None ? trusted.LastKnown : BrokerSet.Empty,
-            Restarted = trusted.Restarted.Intersection(nextElr),
+            Restarted = StillRestarted(view, trusted.Restarted, leader, nextIsr, nextElr),
         };
     }
+
+    /// <summary>Returns the replicas that can't lead unseen under the next state. A log that was found equal to the new
+    /// leader's is as good as that. A leader stays among them if it is alone, and hasn't met every log.</summary>
+    [Rule("CTRL-REBOOT-5"), Rule("CTRL-LEAD-13")]
+    private static BrokerSet StillRestarted(
+        PartitionView view, BrokerSet restarted, BrokerId leader, BrokerSet isr, BrokerSet elr)
+    {
+        if (restarted.IsEmpty || leader == BrokerId.None) return restarted;
+        var best = view.Extents.GetValueOrDefault(leader);
+        var still = BrokerSet.Of(restarted.Intersection(elr)
+            .Where(r => best is null || view.Extents.GetValueOrDefault(r)?.Contains(best) != true));
+        var isUnmet = best is null ? leader == view.State!.Leader : !view.Replicas.All(view.Extents.ContainsKey);
+        return isUnmet && restarted.Contains(leader) && isr.Count == 1 && elr.IsEmpty && view.Replicas.Length > 1
+            ? still.Add(leader)
+            : still;
+    }
+
+    /// <summary>Returns whether a replica has just returned whose log the leader's hasn't been compared with. It gets
+    /// no command before that, so it cuts nothing.</summary>
+    [Rule("CTRL-LEAD-13")]
+    protected virtual bool MustCompareAgain(PartitionView view, PartitionState current) =>
+        current.Restarted.Contains(current.Leader) && !view.Suspects.IsEmpty;
 
     /// <summary>Applies what brokers have reported of themselves to a partition's lists. A replica that has only
     /// restarted stays eligible, but leads only after a comparison of logs.</summary>
@@ -136,7 +160,7 @@ public partial class Controller
             Isr = isr.Except(restarted),
             Elr = elr,
             LastKnown = lastKnown,
-            Restarted = current.Restarted.Union(restarted).Intersection(elr),
+            Restarted = current.Restarted.Union(restarted).Intersection(isr.Union(elr)),
         };
     }
 

@@ -286,7 +286,8 @@ public partial class Controller
     {
         var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown)
             .Except(view.Offline).Except(view.Full);
-        var complete = view.State?.Isr.Union(Vouching(s, view.State.Elr)).Except(view.Suspects) ?? staying;
+        var complete = view.State?.Isr.Union(Vouching(s, view.State.Elr).Except(view.State.Restarted))
+            .Except(view.Suspects) ?? staying;
         return staying.Count >= MinInsyncReplicas(s, id) && staying.Any(complete.Contains);
     }
 

@@ -104,7 +104,7 @@ public sealed partial record ReportNoCandidate(PartitionId Partition, ImmutableA
 /// </summary>
 /// <param name="First">The first of these partitions.</param>
 /// <param name="Count">Their number.</param>
-/// <param name="Awaited">Their candidates that aren't live.</param>
+/// <param name="Awaited">Their candidates that haven't reported. If there is none, the best log has a gap.</param>
 internal sealed partial record ReportMissingLogs(PartitionId First, int Count, BrokerSet Awaited) : Effect
 {
     /// <inheritdoc/>

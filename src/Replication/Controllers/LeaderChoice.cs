@@ -51,7 +51,7 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
         if (Live.IsEmpty) return BrokerId.None;
         if (Unbroken() is { } leader) return leader;
         if (Replicas is [var only] && Candidates.Contains(only)) return only;
-        if (acceptsLoss) return LeastDamaged();
+        if (acceptsLoss) return ExpectsRestarted() ? BrokerId.None : LeastDamaged();
 
         var best = Candidates.IsEmpty ? ContainingAllOthers()
             : HasEnoughReports() && (HasWaited || ExpectsNoReport()) ? BestReported()
@@ -74,20 +74,24 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
     [Rule("CTRL-LEAD-4")]
     private BrokerId? Unbroken()
     {
-        var (isr, sure) = (State.Isr, Vouching.Except(State.Restarted));
+        var (isr, sure) = (State.Isr.Except(State.Restarted), Vouching.Except(State.Restarted));
         return First(isr.Except(Stopping)) ?? First(isr) ?? First(sure.Except(Stopping)) ?? First(sure)
-            ?? (isr.IsEmpty && sure.IsEmpty ? First(State.Elr.Except(State.Restarted)) : null);
+            ?? (State.Isr.IsEmpty && sure.IsEmpty ? First(State.Elr.Except(State.Restarted)) : null);
     }
 
     /// <summary>Returns the reporting candidates that are the least likely to have lost records.</summary>
     private ImmutableArray<BrokerId> Witnesses() =>
         [.. Reporting.Where((State.Isr.IsEmpty && State.Elr.IsEmpty ? State.LastKnown : State.Restarted).Contains)];
 
-    /// <summary>Returns whether waiting is useless. A lone candidate is worth a comparison with any other replica.
-    /// </summary>
+    /// <summary>Returns whether waiting is useless. A lone candidate is worth a comparison with any other replica,
+    /// unless it has waited for that before.</summary>
     [Rule("CTRL-LEAD-11")]
-    private bool ExpectsNoReport() => Reporting.Length == Live.Length
-        && (Live.Length == Replicas.Length || (Candidates.Count > 1 && Candidates.All(Live.Contains)));
+    private bool ExpectsNoReport() => Reporting.Length == Live.Length && (Live.Length == Replicas.Length
+        || (Candidates.Count > 1 && Candidates.All(Live.Contains)) || State.Isr.Any(State.Restarted.Contains));
+
+    /// <summary>Returns whether several restarted candidates run, of which some are about to report.</summary>
+    private bool ExpectsRestarted() => Live.Count(State.Restarted.Contains) is > 1 and var running
+        && Witnesses().Length < running && (Logs.IsEmpty || !HasWaited);
 
     /// <summary>Returns the best witness, or another replica that is plainly ahead of it. A later epoch alone doesn't
     /// show that, because its leader may have committed nothing.</summary>
@@ -96,9 +100,14 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
     {
         var (witnesses, logs) = (Witnesses(), Logs);
         if (witnesses.IsEmpty) return null;
-        var best = witnesses.MaxBy(r =>
-            (witnesses.All(other => logs[r].HasCommittedOf(logs[other])), logs[r].Recency, logs[r].Start));
-        return Reporting.Where(r => logs[r].IsAheadOf(logs[best])).DefaultIfEmpty(best).MaxBy(r => logs[r].Recency);
+        var best = witnesses.MaxBy(r => (
+            witnesses.All(other => logs[r].HasCommittedOf(logs[other])),
+            witnesses.All(other => logs[r].Contains(logs[other])) ? logs[r].Start : -1,
+            logs[r].Recency));
+        // Two witnesses include an intact one, so a longer log elsewhere is only an uncommitted tail.
+        var isSure = witnesses.Length > 1 && !State.Restarted.IsEmpty;
+        return Reporting.Where(r => logs[r].IsAheadOf(logs[best]) && !(isSure && logs[best].HasCommittedOf(logs[r])))
+            .DefaultIfEmpty(best).MaxBy(r => logs[r].Recency);
     }
 
     /// <summary>Returns the replica whose log contains all the others, once all have reported. Returns null if a
@@ -114,12 +123,13 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
                 : null;
     }
 
-    /// <summary>Picks the leader of an unclean election. It waits for no report.</summary>
+    /// <summary>Picks the leader of an unclean election.</summary>
     [Rule("CTRL-LEAD-4")]
     private BrokerId LeastDamaged()
     {
         var (logs, damaged, hasAllLogs) = (Logs, Damaged, Reporting.Length == Live.Length);
-        return (hasAllLogs ? BestReported() : null) ?? First(State.Elr) ?? First(State.LastKnown)
+        return (hasAllLogs || !State.Restarted.IsEmpty ? BestReported() : null)
+            ?? First(State.Isr) ?? First(State.Elr) ?? First(State.LastKnown)
             ?? (hasAllLogs ? Latest()
                 : Live.MinBy(r => damaged.Contains(r) || logs.GetValueOrDefault(r) is { IsIncomplete: true }));
     }

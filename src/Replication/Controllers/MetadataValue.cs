@@ -90,6 +90,10 @@ public sealed partial record BrokerRegistration(
     /// <summary>Whether the controller lets the broker lead and follow.</summary>
     internal bool IsAdmitted => ReportsNoLoss && !IsRestart;
 
+    /// <summary>Returns this registration without its reports.</summary>
+    internal BrokerRegistration ClearedAt(BrokerEpoch epoch) =>
+        this with { IsRestart = false, Flushes = false, TailKept = true, Lost = LostLogs.None, ClearedFor = epoch };
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"broker at {string.Join(',', Endpoints)}{(Rack is null ? "" : $" in rack {Rack}")}"

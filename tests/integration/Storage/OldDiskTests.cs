@@ -54,6 +54,37 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.DoesNotContain(_warnings, line => line.Contains("leads with what it has"));
     }
 
+    [Fact, Trait("Rule", "CTRL-LEAD-13"), Trait("Tier", "Full")]
+    public async Task With_two_replicas_the_better_log_takes_over_from_an_old_disk_that_has_led_alone()
+    {
+        var first = await StartAll(1, 2);
+        await Create(first, "t", [1, 2]);
+        await Write(first, 0, 10);
+        Copy("1", "backup");
+        await Write(first, 10, 20);
+        await StopAll(2, 1);
+        Copy("backup", "1");
+        first = await Start(1);
+        await Until(async () => (await Fetch(first, "t")).Error == ErrorCode.None);
+
+        await Start(2);
+
+        await Write(await LeaderWithIsrOf(2), 20, 21);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REBOOT-5")]
+    public async Task A_folder_is_marked_as_flushed_only_until_a_topic_sets_flush_ms()
+    {
+        var broker = await Start(1);
+        await Create(broker, "t", [1]);
+        Assert.True(File.Exists(Folder.At("1/.all-flushed")));
+
+        await Create(broker, "lazy", [1], "flush.ms=1000");
+        await Until(async () => (await Fetch(broker, "lazy")).Error == ErrorCode.None);
+
+        Assert.False(File.Exists(Folder.At("1/.all-flushed")));
+    }
+
     [Fact, Trait("Rule", "CTRL-LEAD-11")]
     public async Task A_replica_that_has_left_the_ISR_does_not_lead_after_only_the_ensemble_is_restored()
     {

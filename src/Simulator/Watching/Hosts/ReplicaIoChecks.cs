@@ -171,8 +171,7 @@ internal sealed class ReplicaIoChecks(MonitoredServer host, BrokerSettings setti
 
     private void CheckZnode(WriteIsr write, ZnodeTreeVersion since)
     {
-        var state = new PartitionState(new(settings.BrokerId), write.LeaderEpoch, write.Isr, write.Elr,
-            write.ControllerEpoch, write.ExpectedVersion + 1);
+        var state = write.StateOf(new(settings.BrokerId));
         if (!since.LeadsTo([new SetEntry(MetadataKey.Partition(id), new PartitionEntry(state), write.ExpectedVersion)]))
             host.Report(ServerIoProperties.StoredIsWhatWasAsked, $"the znode of {id} has never had {state}");
     }

@@ -21,6 +21,7 @@ public class LeaderChoiceTests
     [InlineData("0 0 90 0@0", "0 0 60 0@0 1@50", 3)]
     [InlineData("0 0 60 0@0 1@50", "0 90 90 0@0", 3)]       // a later leader has committed the records of epoch 0
     [InlineData("0 50 50 0@0", "100 100 100", 3)]           // all records are deleted
+    [InlineData("0 100 100 0@0", "100 100 100", 3)]
     [InlineData("0 90 90 0@0", "40 90 90 0@40", 3)]
     public void The_restarted_replica_with_the_best_log_leads(string first, string second, int leader)
     {
@@ -122,6 +123,32 @@ public class LeaderChoiceTests
         EndWait();
 
         Assert.Equal(A, State.Leader);
+    }
+
+    [Theory, InlineData("0 10 10 0@0", 3), InlineData("0 11 11 0@0 4@10", 2), Trait("Rule", "CTRL-LEAD-13")]
+    public void A_better_log_that_returns_late_takes_over_unless_the_leader_has_appended(string later, int leader)
+    {
+        StopAll(minInSync: 1, isr: [A]);
+        Start(A, "0 10 10 0@0");
+        EndWait();
+        Assert.Equal(A, State.Leader);
+        _cluster.Nodes[A].Log = LogOf(later);
+
+        Start(B, "0 100 100 0@0");
+
+        Assert.Equal(leader, State.Leader.Value);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REBOOT-5")]
+    public void A_restarted_replica_whose_log_equals_the_leaders_needs_no_second_comparison()
+    {
+        StopAll(minInSync: 2);
+
+        Start(A, "0 0 100 0@0");
+        Start(B, "0 0 100 0@0");
+        Start(C, "0 0 99 0@0");
+
+        Assert.Equal((A, BrokerSet.Of([B, C]), BrokerSet.Of([C])), (State.Leader, State.Elr, State.Restarted));
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-4")]
