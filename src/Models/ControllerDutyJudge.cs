@@ -87,7 +87,7 @@ internal static class ControllerDutyJudge
         if (view.IsWriting != isWriting) return null;
 
         var live = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted)
-            .Except(Controller.Disabled(s, view));
+            .Except(Controller.Disabled(s, view with { Suspects = view.Suspects.Union(change.Suspects ?? []) }));
         var silent = BrokerSet.Of(live.Where(b => s.Reach.Missed.GetValueOrDefault(b) >= Controller.PatientRounds));
         // Apache Kafka's brokers report no lost records, so they count only in the ISR (CTRL-MIX-5). A restarted
         // replica needs the others' reports (CTRL-LEAD-11), which the model doesn't know.

@@ -11,8 +11,8 @@ internal sealed class SetAsideRecords(IDisk disk)
 {
     public const string Suffix = ".set-aside";
 
-    /// <summary>Marks a compacted log's files. Its leader may only have copied a log in which compaction had removed the
-    /// end of a leader epoch, which looks the same as a loss. No topic's name has this character.</summary>
+    /// <summary>Marks a compacted log's files. Its leader may only have copied a log in which compaction had removed
+    /// the end of a leader epoch, which looks the same as a loss. No topic's name has a plus.</summary>
     private const string MaybeSuperseded = "+compacted";
 
     private const int CopyBytes = 1 << 20;

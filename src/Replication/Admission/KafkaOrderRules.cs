@@ -34,7 +34,8 @@ internal class KafkaOrderRules(BrokerId me, Replica replica)
             stored?.LeaderEpoch == order.State.LeaderEpoch ? stored.Elr.Except(order.State.Isr) : order.State.Elr);
 
     /// <summary>A broker examines only its current registration. Once that reports nothing, the broker stops reading
-    /// it. Kafka's controller has no use for the report of a restart, which would mislead a later one of ours.</summary>
+    /// it. Kafka's controller has no use for the report of a restart, which would mislead a later one of ours.
+    /// </summary>
     [Rule("CTRL-MIX-15")]
     protected virtual Step OnRegistration(KafkaOrderState s, RegisteredBroker own, BrokerEpoch mine)
     {

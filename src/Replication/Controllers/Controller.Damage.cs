@@ -33,8 +33,8 @@ public partial class Controller
             view => view with { Suspects = BrokerSet.Of(view.Replicas), Lost = BrokerSet.Of(view.Replicas) }));
 
     /// <summary>Stores the logs that replicas report for a partition without a leader. Those logs can't change until
-    /// the partition has a leader or their brokers restart. The wait for the other replicas begins anew with each report
-    /// that was still needed.</summary>
+    /// the partition has a leader or their brokers restart. The wait for the other replicas begins anew with each
+    /// report that was still needed.</summary>
     [Rule("CTRL-LEAD-11"), Rule("CTRL-DISK-2")]
     private Step NoteExtents(ControllerState s, LeaderAndIsr sent, Answered m)
     {

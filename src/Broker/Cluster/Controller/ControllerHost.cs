@@ -173,8 +173,8 @@ public sealed partial class ControllerHost
             + "reference leader-election --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions",
             report.Count, report.First, report.Awaited.IsEmpty
                 ? "The best log has a gap. Copy the missing segment back, or if it is gone for good"
-                : "Their running replicas have restarted, and too few logs are known to rule out an old disk. Start the "
-                    + $"brokers {report.Awaited} with all their log.dirs. If they are gone for good");
+                : "Their running replicas have restarted, and too few logs are known to rule out an old disk. "
+                    + $"Start the brokers {report.Awaited} with all their log.dirs. If they are gone for good");
 
     private void Report(ReportNoCandidate report) =>
         _log.LogError("{Partition} has no leader, because each of its replicas [{Replicas}] may lack acknowledged "

@@ -115,8 +115,14 @@ public class LeaderChoiceTests
     {
         Create(minInSync: 2);
         foreach (var id in (BrokerId[])[A, B, C]) _cluster.Kill(id);
+        var controller = _cluster.Active;
+        controller.IsPaused = true;         // Like a new controller, it sees only the new registration.
+        _cluster.Nodes[A].Log = LogOf("0 0 100 0@0");
+        _cluster.Start(A, reportsRestart: true);
+        _cluster.Run(retry: false);
+        controller.IsPaused = false;
+        _cluster.Run();
 
-        Start(A, "0 0 100 0@0");
         Start(B, "0 0 10 0@0");
         _cluster.EndSession(C);
         _cluster.Run();

@@ -357,7 +357,7 @@ public sealed class SmallCluster
                     answers.Add(new(order.Partition, refused)
                     {
                         Extent = order.State.Leader != BrokerId.None ? null
-                            : broker.Log ?? (order.State.LastKnown.Contains(broker.Id) ? EmptyLog : null),
+                            : broker.Log ?? (order.State.LastKnown.IsEmpty ? null : EmptyLog),
                         Folder = broker.Folder,
                     });
                     if (refused != ErrorCode.None) continue;
