@@ -19,6 +19,13 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
             + "copies everything from its leader. Otherwise restore all servers from one backup. Never restore one "
             + "server of several, because it would vote with old data";
 
+    /// <summary>Backup tools read a file in multiples of this.</summary>
+    private const int SectorBytes = 512;
+
+    /// <summary>Whether the records end where the server has overtaken a backup tool, which had read preallocated
+    /// zeros there.</summary>
+    internal bool EndsAtGap { get; private init; }
+
     /// <summary>The length of the incomplete write at the end of the file, in bytes. A crash can leave such a
     /// write.</summary>
     public long TornBytes => Used - End;
@@ -40,7 +47,14 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
     /// <remarks>A killed process may have left writes in the page cache. Without the sync, a power failure would remove
     /// them.</remarks>
     /// <exception cref="CorruptFileException">Data that was synced before has changed.</exception>
-    public static LogContent Read(IDisk disk, string name, bool isLast)
+    public static LogContent Read(IDisk disk, string name, bool isLast) => Read(disk, name, isLast, logEndOfCopy: null);
+
+    /// <param name="disk">The server's folders.</param>
+    /// <param name="name">The path of the file.</param>
+    /// <param name="isLast">Whether the log ends with this file.</param>
+    /// <param name="logEndOfCopy">Null unless this is the last file and comes from a backup. Then it is the position in
+    /// that backup's <c>logEnd</c>, or zero if there is none.</param>
+    internal static LogContent Read(IDisk disk, string name, bool isLast, (long Sequence, long Offset)? logEndOfCopy)
     {
         var (sequence, first) = HeaderOf(disk, name);
         byte[] bytes;
@@ -60,14 +74,22 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
             records.Add((record, at));
         }
 
-        if (at < used && (!isLast || HasLaterSync(bytes, at, used)))
+        var endsAtGap = at < used && logEndOfCopy is { } logEnd && IsGap(bytes, sequence, at, logEnd);
+        if (at < used && !endsAtGap && (!isLast || HasLaterSync(bytes, at, used)))
             throw Corrupt(disk, name, at, "a record fails its checksum");
-        return new(name, sequence, first, records, at, Math.Max(used, at));
+        return new(name, sequence, first, records, at, Math.Max(used, at)) { EndsAtGap = endsAtGap };
     }
 
     /// <summary>Returns an exception that reports a damaged file and gives advice to the operator.</summary>
     public static CorruptFileException Corrupt(IDisk disk, string name, long offset, string what) =>
         new(SplitDisk.FullPath(disk, name), offset, what, Remedy);
+
+    /// <summary>Returns whether a backup has read this place before the server had finished writing it: it lies beyond
+    /// <c>logEnd</c>, or the rest of its sector is zeros.</summary>
+    [Rule("ZAB-DISK-12")]
+    private static bool IsGap(byte[] bytes, long sequence, int at, (long Sequence, long Offset) logEnd) =>
+        (logEnd != default && logEnd.CompareTo((sequence, at)) <= 0)
+        || !bytes.AsSpan(at, Math.Min(SectorBytes - at % SectorBytes, bytes.Length - at)).ContainsAnyExcept((byte)0);
 
     /// <summary>Returns whether invalid bytes in a log file are corruption, rather than a write that a crash
     /// interrupted. They are corruption if a later flush has written a valid record after them.</summary>

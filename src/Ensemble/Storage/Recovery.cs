@@ -72,7 +72,8 @@ public static class Recovery
     private static bool WasCopiedInUse(IDisk disk, LogContent log, Zxid snapshot)
     {
         using var file = disk.Open(log.Name, create: false);
-        return disk.IsCopy(log.Name) && log.TornBytes == 0 && file.Length >= log.End + LogFormat.SizeOf(0)
+        return disk.IsCopy(log.Name) && (log.TornBytes == 0 || log.EndsAtGap)
+            && file.Length >= log.End + LogFormat.SizeOf(0)
             && (snapshot < log.First || log.Records.Any(one =>
                 one.Record.Kind == LogRecordKind.InstallSnapshot && one.Record.Zxid == snapshot));
     }
@@ -184,7 +185,8 @@ public static class Recovery
         for (var at = obsolete; at < files.Count; at++)
         {
             var (name, isLast) = (files[at].Name, at == files.Count - 1);
-            var content = LogContent.Read(disk, name, isLast);
+            var isCopy = isLast && (RestoredMarkerFile.Exists(disk) || disk.IsCopy(name));
+            var content = LogContent.Read(disk, name, isLast, isCopy ? synced : null);
             var (records, end) = (content.Records, content.End);
             if (!isLast) RequireWhole(content, files[at + 1].First, baseZxid);
             if (isLast && records.Count > 0 && records[^1].Record is { Kind: LogRecordKind.InstallSnapshot } install
@@ -201,7 +203,10 @@ public static class Recovery
                 {
                     IsHotBackup = synced.Sequence == content.Sequence && WasCopiedInUse(disk, content, baseZxid),
                 };
-            if (content.TornBytes > 0)
+            if (content.EndsAtGap)
+                log.LogWarning("{File} was copied while its server wrote to it, so it ends at offset {Offset}",
+                    SplitDisk.FullPath(disk, name), content.End);
+            else if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",
                     SplitDisk.FullPath(disk, name), content.TornBytes, content.End);

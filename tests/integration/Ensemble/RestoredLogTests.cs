@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
 using Reference.Ensemble.Storage;
@@ -112,6 +113,65 @@ public sealed class RestoredLogTests
         await using var restarted = new ServerOnDisk(folder);
 
         Assert.False(restarted.Recovered.Durable.HasVote);
+    }
+
+    [Theory, InlineData(0), InlineData(40), Trait("Rule", "ZAB-DISK-12")]
+    public async Task A_restored_log_ends_where_its_server_has_overtaken_the_backup(int copiedBytesOfRecord)
+    {
+        using var folder = new TemporaryFolder();
+        await WriteOvertakenLogAsync(folder, copiedBytesOfRecord);
+        File.WriteAllText(folder.At(".restored"), "");
+
+        await using (var restored = new ServerOnDisk(folder))
+        {
+            Assert.Equal(["1.1"], restored.History);
+            await restored.WriteAsync(new EnterEpoch(1), Entry(1, 2));
+        }
+
+        await using var restarted = new ServerOnDisk(folder);
+        Assert.Equal(["1.1", "1.2"], restarted.History);
+    }
+
+    [Fact, Trait("Rule", "ZAB-DISK-12")]
+    public async Task Zeros_between_records_are_damage_in_a_log_that_is_no_copy()
+    {
+        using var folder = new TemporaryFolder();
+        await WriteOvertakenLogAsync(folder, copiedBytesOfRecord: 0);
+
+        using var disk = new FileDisk(folder.Path);
+        Assert.Throws<CorruptFileException>(() => Recovery.Run(disk, NullLogger.Instance));
+    }
+
+    [Fact, Trait("Rule", "ZAB-DISK-12")]
+    public async Task A_flipped_bit_is_damage_in_a_restored_log_too()
+    {
+        using var folder = new TemporaryFolder();
+        await using (var first = new ServerOnDisk(folder))
+            await first.WriteAsync([.. FirstEpoch, new Append(Zxid.Of(1, 1), new(new byte[2000]))]);
+        var log = File.ReadAllBytes(folder.At(FirstLog));
+        log[100] ^= 1;
+        File.WriteAllBytes(folder.At(FirstLog), log);
+        File.WriteAllText(folder.At(".restored"), "");
+
+        using var disk = new FileDisk(folder.Path);
+        Assert.Throws<CorruptFileException>(() => Recovery.Run(disk, NullLogger.Instance));
+    }
+
+    /// <summary>Leaves what the manual's tar stores if it reads <c>logEnd</c> and the log's first 2 KiB after one
+    /// write, and the rest after forty.</summary>
+    private static async Task WriteOvertakenLogAsync(TemporaryFolder folder, int copiedBytesOfRecord)
+    {
+        await using (var first = new ServerOnDisk(folder)) await first.WriteAsync([.. FirstEpoch, Entry(1, 1)]);
+        var logEnd = File.ReadAllBytes(folder.At(StorageNames.LogEnd));
+        using var disk = new FileDisk(folder.Path);
+        var zerosFrom = (int)LogEnd.Read(disk)!.Value.Offset + copiedBytesOfRecord;
+        await using (var second = new ServerOnDisk(folder))
+            for (var counter = 2u; counter <= 40; counter++) await second.WriteAsync(Entry(1, counter));
+
+        var log = File.ReadAllBytes(folder.At(FirstLog));
+        log.AsSpan(zerosFrom..2048).Clear();
+        File.WriteAllBytes(folder.At(FirstLog), log);
+        File.WriteAllBytes(folder.At(StorageNames.LogEnd), logEnd);
     }
 
     private static async Task CreateAsync(Cluster cluster, string path)

@@ -80,6 +80,18 @@ public sealed class BackupDocsTests : IAsyncLifetime
         Assert.Equal(Enumerable.Range(0, (int)end).Append(-1), read);
     }
 
+    [Fact]
+    public Task Rsync_copies_metadata_that_changed_in_the_second_of_the_previous_backup_and_kept_its_size() => Run($"""
+        mkdir -p $RECORDS $METADATA/version-2
+        cd $METADATA/version-2
+        for tenths in 1 2; do
+            echo $tenths | tee log.1 > logEnd
+            touch -d @1700000000.$tenths log.1 logEnd
+            {Blocks[Rsync]}
+        done
+        diff -r $METADATA $BACKUP/metadata
+        """, isNode: false);
+
     private static async Task<long> Send(Producer producer, int number)
     {
         var delivery = await producer.SendAsync("t", null, BitConverter.GetBytes(number));
