@@ -4,7 +4,7 @@ namespace Reference.Coordination;
 
 public partial class Server
 {
-    /// <summary>As in ZAB-DISK-13.</summary>
+    /// <summary>As in ZAB-VOTE-7.</summary>
     private const int EpochsSkippedAfterRestore = 1000;
 
     private static readonly Blob NoPassword = Blob.Wrap(new byte[16]);

@@ -37,11 +37,14 @@ internal static class FailoverJudge
         return null;
     }
 
-    /// <summary>Whether the model has duties for this step. It knows no second ensemble (ZAB-RECONF-8), and no older
-    /// release that erases failures (ZAB-ELECT-12). And a server must refuse a history that lacks what it has applied,
-    /// which happens after a quorum has lost its data.</summary>
+    /// <summary>Whether the model has duties for this step. It knows no second ensemble (ZAB-RECONF-8), no older
+    /// release that erases failures (ZAB-ELECT-12), and no restored disk (ZAB-VOTE-6). And a server must refuse a
+    /// history that lacks what it has applied, which happens after a quorum has lost its data.</summary>
     public static bool Judges(PeerSettings settings, NodeState s, Input input) => input switch
     {
+        _ when s.Durable.IsRestored => false,
+        _ when s is { Phase: Phase.Discovery, Leading.Restored.IsEmpty: false } => false,
+        Received { Message: CEpoch { IsRestored: true } } => false,
         Received { Message: Notification { CanVote: null } } when s.Failures > 0 => false,
         Received { Message: Notification { Members: { } theirs } } =>
             theirs.Founders.SetEquals(s.Durable.History.Members?.Founders ?? s.Durable.Founders ?? settings.Members),

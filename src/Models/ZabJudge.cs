@@ -34,7 +34,13 @@ internal static class ZabJudge
         if (view.HasStood(after) && !view.HasStood(before)) Take(new M.Event_Stand(), "the leader's own promise");
         if (after.IsEstablished && !(before.IsEstablished && before.Committed == after.Committed))
             Take(new M.Event_Decide(ZxidOf(after.Committed)), "the commit");
-        foreach (var effect in step.Effects) Take(EventOf(effect, server.dtor_delivered, view, disk), effect);
+        foreach (var effect in step.Effects)
+        {
+            // The model knows no restored disk, so it can't say when such a server may vote (ZAB-VOTE-5).
+            if (effect is Persist { Write: GainVote } && disk.IsRestored)
+                server = Next(server, new M.Event_Persist(new M.Write_GainVote()));
+            else Take(EventOf(effect, server.dtor_delivered, view, disk), effect);
+        }
         Take(new M.Event_Become(view.Of(after)), "the new state");
         return refusal;
 

@@ -21,8 +21,8 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     /// counts that. If it leaves this at 0, a server in a crash loop can keep winning elections.</summary>
     public int EarlyCrashes { get; init; }
 
-    /// <summary>Whether the disk comes from a backup, and the server has neither accepted nor joined an epoch since.
-    /// Another server's backup may then have an epoch that the first quorum has never seen.</summary>
+    /// <summary>Whether the disk comes from a backup, and the server hasn't entered an epoch since. A host that sets
+    /// this at a start also clears <see cref="HasVote"/>.</summary>
     public bool IsRestored { get; init; }
 
     /// <summary>Whether the server already belongs to an ensemble: it has accepted an epoch, or has stored the
@@ -43,7 +43,7 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     [Rule("ZAB-DISK-3")]
     public Durable After(Write write) => write switch
     {
-        AcceptEpoch w => this with { AcceptedEpoch = w.Epoch, IsRestored = false },
+        AcceptEpoch w => this with { AcceptedEpoch = w.Epoch },
         EnterEpoch w => this with { CurrentEpoch = w.Epoch, IsRestored = false },
         Append w => w.Zxid <= History.Base ? this : this with { History = History.Add(w.Zxid, w.Txn) },
         Truncate w => this with { History = History.TruncatedTo(w.Zxid) },
@@ -62,7 +62,8 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(System.Globalization.CultureInfo.InvariantCulture,
-        $"accepted {AcceptedEpoch} current {CurrentEpoch} history {History}{(HasVote ? "" : ", no vote")}");
+        $"accepted {AcceptedEpoch} current {CurrentEpoch} history {History}{(IsRestored ? ", restored" : "")}"
+        + $"{(HasVote ? "" : ", no vote")}");
 }
 
 /// <summary>The writes to disk that a server has started, and that may still be in progress.</summary>

@@ -147,10 +147,11 @@ public sealed partial record EnsembleHistory
     }
 
     /// <summary>Returns whether a quorum could promise to the given candidate. The promise of a server with a more
-    /// recent history doesn't count.</summary>
+    /// recent history doesn't count. Nor does a restored server's, which helps only the best candidate of
+    /// all.</summary>
     internal bool CanElect(Durable candidate)
     {
-        var voters = Disks.Where(d => d.Value.HasVote && RecencyOf(d.Value).CompareTo(RecencyOf(candidate)) <= 0);
+        var voters = Disks.Where(d => IsIntact(d.Value) && RecencyOf(d.Value).CompareTo(RecencyOf(candidate)) <= 0);
         return IsQuorum(candidate.History.Members, voters.Select(d => d.Key));
     }
 

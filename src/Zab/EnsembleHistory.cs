@@ -110,9 +110,11 @@ public sealed partial record EnsembleHistory : IFingerprinted
     private bool IsQuorum(MemberConfig? changed, IEnumerable<NodeId> servers) =>
         changed?.HasQuorum(servers) ?? Quorum.Holds(servers, Members);
 
+    private static bool IsIntact(Durable disk) => disk is { HasVote: true, IsRestored: false };
+
     private EnsembleHistory AfterRestart(NodeId node, Durable disk)
     {
-        var lost = Disks[node].HasVote && !disk.HasVote ? LostDisks.SetItem(node, Disks[node]) : LostDisks;
+        var lost = IsIntact(Disks[node]) && !disk.HasVote ? LostDisks.SetItem(node, Disks[node]) : LostDisks;
         var restarted = this with { Disks = Disks.SetItem(node, disk), LostDisks = lost };
         return restarted.AfterRestore(node, disk.History.Base);
     }
@@ -124,7 +126,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
         return this with
         {
             Disks = Disks.SetItem(node, disk),
-            LostDisks = disk.HasVote ? LostDisks.Remove(node) : LostDisks,
+            LostDisks = IsIntact(disk) ? LostDisks.Remove(node) : LostDisks,
         };
     }
 

@@ -37,9 +37,13 @@ public sealed partial record CEpoch(int AcceptedEpoch) : Message
     /// data.</summary>
     public bool HasVote { get; init; } = true;
 
+    /// <summary>Whether the follower's disk comes from a backup. Even with a vote, it then counts for a new epoch only
+    /// if all voters take part.</summary>
+    public bool IsRestored { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
-        $"CEPOCH {AcceptedEpoch}{(HasVote ? "" : ", no vote")}");
+        $"CEPOCH {AcceptedEpoch}{(IsRestored ? ", restored" : "")}{(HasVote ? "" : ", no vote")}");
 }
 
 /// <summary>A leader proposes its epoch to a follower.</summary>

@@ -15,9 +15,11 @@ public partial class Peer
     /// <summary>Returns whether this leader may copy the history of a follower that is ahead of it. The whole ensemble
     /// waits for the copy, so only a leader that was elected while backing off may do this. In addition, either the
     /// follower has voted for this leader, or the leader has a failure on its count.</summary>
+    /// <remarks>A restored leader may not, because it would enter the follower's epoch, and no longer count as
+    /// restored.</remarks>
     [Rule("ZAB-DISC-10")]
     protected virtual bool MayCatchUpWith(NodeState s, NodeId follower) =>
-        s.IsBackingOff && (Supporters(s).Contains(follower) || s.Failures > 0);
+        s.IsBackingOff && !s.Durable.IsRestored && (Supporters(s).Contains(follower) || s.Failures > 0);
 
     [Rule("ZAB-DISC-10")]
     private static Leading WithFollowerAhead(Leading term, NodeId follower, AckEpoch m) => term with

@@ -4,13 +4,13 @@ namespace Reference.Zab;
 /// earlier epochs. None of these servers may have a more recent history than the leader.</summary>
 public partial class Peer
 {
-    /// <summary>Must exceed the number of elections that can happen while a backup is taken.</summary>
-    private const int EpochsSkippedAfterRestore = 1000;
-
     /// <summary>A follower sends its accepted epoch to its leader.</summary>
     [Rule("ZAB-DISC-1")]
-    protected virtual Step SendCEpoch(NodeState s) =>
-        new(s, [new Send(s.Vote.Candidate, new CEpoch(s.Durable.AcceptedEpoch) { HasVote = HasVote(s) })]);
+    protected virtual Step SendCEpoch(NodeState s)
+    {
+        var epoch = new CEpoch(s.Durable.AcceptedEpoch) { HasVote = HasVote(s), IsRestored = s.Durable.IsRestored };
+        return new(s, [new Send(s.Vote.Candidate, epoch)]);
+    }
 
     /// <summary>A leader learns the accepted epoch of a new follower. When the leader knows the accepted epochs of a
     /// quorum, it chooses a new epoch.</summary>
@@ -30,7 +30,11 @@ public partial class Peer
         var joined = With(s, learner);
         return ChooseEpoch(joined with
         {
-            Leading = joined.Leading! with { MaxAccepted = Math.Max(term.MaxAccepted, m.AcceptedEpoch) },
+            Leading = joined.Leading! with
+            {
+                MaxAccepted = Math.Max(term.MaxAccepted, m.AcceptedEpoch),
+                Restored = m.IsRestored ? term.Restored.Add(from) : term.Restored,
+            },
         });
     }
 
@@ -46,7 +50,8 @@ public partial class Peer
     {
         var term = s.Leading!;
         if (term.Epoch != 0) return term.CatchUp is null ? ProposeEpoch(s) : new(s, []);
-        if (!IsQuorum(s, [Self, .. Voters(term).Select(l => l.Id)]) || AwaitsPeers(s)) return new(s, []);
+        if (!MayBeginWith(s, [Self, .. Voters(term).Select(l => l.Id)], LearnerStage.Joined)) return new(s, []);
+        if (AwaitsPeers(s)) return new(s, []);
         var epoch = EpochAfter(term.MaxAccepted);
         var chosen = s with { Leading = term with { Epoch = epoch }, Settling = false };
         return Write(chosen, new AcceptEpoch(epoch));
@@ -56,12 +61,6 @@ public partial class Peer
     /// its followers has accepted.</summary>
     [Rule("ZAB-DISC-2")]
     protected virtual int EpochAfter(int accepted) => accepted + 1;
-
-    /// <summary>Returns the last epoch that a new leader must treat as used. After a restore, a server that starts
-    /// late may have transactions of an epoch that began while the backup was taken.</summary>
-    [Rule("ZAB-DISK-13")]
-    private static int LastUsedEpoch(Durable disk) =>
-        disk.AcceptedEpoch + (disk.IsRestored ? EpochsSkippedAfterRestore : 0);
 
     /// <summary>The leader sends NEWEPOCH to the followers that are waiting for it. Does nothing if the new epoch isn't
     /// on the leader's disk yet.</summary>
@@ -135,6 +134,8 @@ public partial class Peer
         if (s.Leading!.CatchUp is not null) return Ignore(s, "the leader has given up its epoch");
         if (learner.HasVote && IsAhead(s, m) && (m.CurrentEpoch >= s.Leading.Epoch || !MayCatchUpWith(s, from)))
             return Leave(s, "a follower has a more recent history than the leader");
+        if (!learner.HasVote && IsAhead(s, m) && MustCompareWith(s, from))
+            return Leave(s, "a restored follower has a more recent history than the leader");
 
         var updated = With(s, learner with
         {
@@ -172,7 +173,8 @@ public partial class Peer
         var answered = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Promised).Select(l => l.Id);
         var awaited = Voters(s.Leading!).Where(l => l.Stage != LearnerStage.Promised).Select(l => l.Id);
         if (s.Failures > 0 && awaited.Any(MembersOf(s).Counts)) return false;
-        return IsQuorum(s, [Self, .. answered]) && !IsQuorum(s, [.. s.Leading!.Promises, .. awaited]);
+        return IsQuorum(s, [Self, .. answered])
+            && !MayBeginWith(s, [.. s.Leading!.Promises, .. awaited], LearnerStage.Joined);
     }
 
     /// <summary>A server returns to the election if the leader and its followers don't agree on an epoch in

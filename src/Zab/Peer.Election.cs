@@ -107,7 +107,7 @@ public partial class Peer
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
         if (IsGainingVote(s) || s.IsStalled) return new(s, []);
         if (LeaderToJoin(s) is { } ballot) return Follow(s with { Vote = ballot.Vote });
-        if (!HasVote(s)) return GainVoteIfNew(s);
+        if (!HasVote(s)) return s.Durable.IsRestored ? GainVoteAfterRestore(s) : GainVoteIfNew(s);
 
         var vote = ChooseVote(s);
         return vote == s.Vote ? CountVotes(s) : Cast(s, vote).Then(CountVotes);

@@ -9,7 +9,7 @@ public partial class Peer
     [Rule("ZAB-DISC-8"), Rule("ZAB-SYNC-1")]
     protected virtual Step BeginSynchronization(NodeState s)
     {
-        if (!IsQuorum(s, s.Leading!.Promises)) return new(s, []);
+        if (!MayBeginWith(s, s.Leading!.Promises, LearnerStage.Promised)) return new(s, []);
         var settled = s with
         {
             Phase = Phases.After(s.Phase, Trigger.EpochPromised),

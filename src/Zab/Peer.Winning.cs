@@ -48,7 +48,10 @@ public partial class Peer
         var leading = WithoutWait(s) with
         {
             Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
-            Leading = new(0, LastUsedEpoch(s.Durable), [], [], [], Zxid.Zero, Zxid.Zero),
+            Leading = new(0, LastUsedEpoch(s.Durable), [], [], [], Zxid.Zero, Zxid.Zero)
+            {
+                Restored = s.Durable.IsRestored ? [Self] : [],
+            },
             Settling = s.IsBackingOff,
             Dropouts = [],
         };

@@ -5,8 +5,8 @@ namespace Reference.Zab;
 /// <summary>The rules of ZAB for one server. The method <see cref="Take"/> gets the server's state and an input, and
 /// returns the server's next state.</summary>
 /// <remarks>Election, discovery, synchronization and broadcast have a file each. More files handle heartbeats, wins,
-/// failures, catch-up, finished writes, stalled disks, lost data, observers and reconfig. Each rule is a small method,
-/// so a test can replace exactly one rule by a buggy version.</remarks>
+/// failures, catch-up, finished writes, stalled disks, lost data, restores, observers and reconfig. Each rule is a
+/// small method, so a test can replace exactly one rule by a buggy version.</remarks>
 public partial class Peer(PeerSettings settings)
 {
     public PeerSettings Settings => settings;

@@ -220,6 +220,10 @@ public sealed partial record Leading(int Epoch, int MaxAccepted, ImmutableArray<
     /// <summary>The leader's progress in copying that history, or null unless it has asked for it.</summary>
     public FollowerStage? CatchUp { get; init; }
 
+    /// <summary>The servers that have joined this leader with a restored disk, which may include the leader. They stay
+    /// here if their links break, as their promises do.</summary>
+    public ImmutableSortedSet<NodeId> Restored { get; init; } = [];
+
     internal Leading Without(NodeId follower) => this with
     {
         Learners = Learners.RemoveAll(learner => learner.Id == follower),

@@ -30,6 +30,7 @@ internal sealed partial class BroadcastLoop
     private string DescribeServer(NodeState s, NodeId id)
     {
         if (id.Value == _settings.MyId && s.IsStalled) return $"server {id} (this one) waits for its disk";
+        if (id.Value == _settings.MyId && s.Durable.IsRestored) return $"server {id} (this one) has a restored folder";
         if (id.Value == _settings.MyId)
             return $"server {id} (this one) {DescribeVote(s.HasVote, s.Durable.AcceptedEpoch > 0)}";
         if (_foreign.ContainsKey(id)) return $"server {id} belongs to another ensemble";
@@ -39,7 +40,9 @@ internal sealed partial class BroadcastLoop
                 : _origins.GetValueOrDefault(id) is { IsBlank: true } ? $"server {id} has an empty data folder"
                 : $"server {id} doesn't respond";
         return $"server {id} {DescribeVote(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}"
-            + (ballot is { Standing: Standing.Joining, HasAcceptedEpoch: true } ? ", or waits for its disk" : "");
+            + (ballot is { Standing: Standing.Joining, HasAcceptedEpoch: true }
+                ? ", or waits for its disk, or has a restored folder"
+                : "");
     }
 
     private static string DescribeVote(bool hasVote, bool hasAcceptedEpoch) =>
@@ -62,6 +65,9 @@ internal sealed partial class BroadcastLoop
         if (s.IsStalled) return "The others elect one without this server if they are a majority";
         if (s.Ballots.Values.FirstOrDefault(b => b.Standing == Standing.Following) is { } news)
             return $"Others follow server {news.Vote.Candidate}: check the network between it and this server";
+        if (s.Durable.IsRestored && !members.Voters.Remove(self).IsSubsetOf(s.Connected))
+            return "A restored server votes only while all voters run, because any of them may have later writes: "
+                + "start those that don't respond. If the data of one is gone for good, start it with an empty folder";
         if (members.HasQuorum(s.HasVote ? voters.Append(self) : voters))
             return "The servers with a vote are electing one";
         var withPast = s.Ballots.Where(b => b.Value.HasAcceptedEpoch).Select(b => b.Key).ToList();

@@ -252,8 +252,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     {
         EndProbeIfDone();
         if (!_origin.HasUserData && ServiceHasUserData([])) AgreeOnId();
-        // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
-        if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
+        NoteCommit();
         if (AllowsChanges) ReportZab();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
@@ -262,6 +261,18 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         WatchDisk();
         _service.Flush();
         _trace?.Flush();
+    }
+
+    /// <summary>Notes the last delivered transaction that is in the log on disk. Recovery takes a later one for a sign
+    /// of a restore.</summary>
+    [Rule("ZAB-DISK-10")]
+    private void NoteCommit()
+    {
+        // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
+        if (CommitNote is null || State.Delivered <= State.Durable.History.Base) return;
+        if (State.Outstanding.Writes.IsEmpty) CommitNote.Advance(State.Delivered);
+        else if (State.Outstanding.Writes[0] is Append { Zxid: { Counter: > 1 } next })
+            CommitNote.Advance(new(Math.Min(State.Delivered.Value, next.Value - 1)));
     }
 
     /// <summary>An item in the inbox of the server's event loop, for example a message from another server or a request

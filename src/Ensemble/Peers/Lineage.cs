@@ -18,7 +18,7 @@ internal sealed record Lineage(bool HasPast, bool IsAlone, Zxid Settled, string 
     public bool ReadsFiles { get; init; } = true;
 
     public static Lineage Of(NodeId self, MemberConfig members, Durable disk, string host) => new(disk.HasPast,
-        members.HasQuorum([self]) && (disk.HasVote || !disk.HasPast),
+        members.HasQuorum([self]) && (disk.HasVote || disk.IsRestored || !disk.HasPast),
         disk.History.Members is not { IsJoint: false } last ? Zxid.Zero : last.IsRequested ? last.Version : last.At,
         host);
 

@@ -224,7 +224,10 @@ public sealed class EnsembleStorage : IDisposable
     private async Task EnterEpochAsync(int epoch)
     {
         await EpochFile.WriteAsync(_disk, StorageNames.CurrentEpoch, epoch).ConfigureAwait(false);
-        if (RestoredMarkerFile.Exists(_disk)) RestoredMarkerFile.Delete(_disk);
+        if (!RestoredMarkerFile.Exists(_disk)) return;
+        // So far, only the marker may have said that this server has no vote.
+        await EpochFile.WriteAsync(_disk, StorageNames.AcceptedEpoch, _acceptedEpoch, _hasVote).ConfigureAwait(false);
+        RestoredMarkerFile.Delete(_disk);
     }
 
     /// <summary>Replaces this server's data with a snapshot from a peer. The snapshot takes effect only when its

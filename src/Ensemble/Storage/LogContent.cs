@@ -16,8 +16,8 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
 {
     internal const string Remedy =
         "If the other servers are healthy, move the folder version-2 out of dataDir and dataLogDir: this server then "
-            + "copies everything from its leader. Otherwise restore all servers from one backup. Never restore one "
-            + "server of several, because it would vote with old data";
+            + "copies everything from its leader. Otherwise restore it from a backup, and create the empty file "
+            + ".restored in dataDir, so that it doesn't vote with old data";
 
     /// <summary>Backup tools read a file in multiples of this.</summary>
     private const int SectorBytes = 512;

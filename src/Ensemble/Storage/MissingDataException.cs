@@ -1,8 +1,4 @@
 namespace Reference.Ensemble.Storage;
 
 /// <summary>Reports that a data folder is incomplete: a file or a part of a file is missing.</summary>
-public sealed class MissingDataException(string message) : Exception(message)
-{
-    /// <summary>Whether a backup has merely copied <c>logEnd</c> later than the log.</summary>
-    internal bool IsHotBackup { get; init; }
-}
+public sealed class MissingDataException(string message) : Exception(message);

@@ -50,14 +50,6 @@ public static class Recovery
         {
             if (!hasPeers && StandaloneRecovery.TryAcceptLoss(disk, e.Message, log))
                 return Read(disk, log, false, hasPeers);
-            if (e.IsHotBackup)
-            {
-                log.LogWarning("{Folder} was copied while its server ran: {What}. This server goes on with the log "
-                    + "that it has", disk.Root, e.Message);
-                disk.Delete(StorageNames.Committed);
-                LogEnd.Forget(disk);
-                return Run(disk, log, isObserver, hasPeers);
-            }
             var suffix = SetAside(disk);
             log.LogError("data is missing in {Folder}: {What}. This server has no vote until it has copied everything "
                 + "from its leader. The remaining files were renamed to *{Suffix}",
@@ -66,14 +58,13 @@ public static class Recovery
         }
     }
 
-    /// <summary>Returns whether the last log file is a whole copy of an earlier state. It then ends with preallocated
-    /// zeros, unlike a copy that was cut off, and accounts for the newest snapshot.</summary>
+    /// <summary>Returns whether a copy of the last log file is whole, although it is old. It then ends with
+    /// preallocated zeros, unlike a copy that was cut off, and accounts for the newest snapshot.</summary>
     [Rule("ZAB-DISK-12")]
-    private static bool WasCopiedInUse(IDisk disk, LogContent log, Zxid snapshot)
+    private static bool IsWholeCopy(IDisk disk, LogContent log, Zxid snapshot)
     {
         using var file = disk.Open(log.Name, create: false);
-        return disk.IsCopy(log.Name) && (log.TornBytes == 0 || log.EndsAtGap)
-            && file.Length >= log.End + LogFormat.SizeOf(0)
+        return (log.TornBytes == 0 || log.EndsAtGap) && file.Length >= log.End + LogFormat.SizeOf(0)
             && (snapshot < log.First || log.Records.Any(one =>
                 one.Record.Kind == LogRecordKind.InstallSnapshot && one.Record.Zxid == snapshot));
     }
@@ -89,9 +80,14 @@ public static class Recovery
             EpochFile.Write(disk, StorageNames.AcceptedEpoch, newer.Epoch, older.HasVote);
             accepted = (newer.Epoch, older.HasVote);
         }
-        if (accepted is { Epoch: > 0, HasVote: true } && Zxids(disk, "log.").Count == 0)
-            throw new MissingDataException("there is no log");
+        var hadLog = accepted is { Epoch: > 0, HasVote: true } || (isRestored && current?.Epoch > 0);
+        if (hadLog && Zxids(disk, "log.").Count == 0) throw new MissingDataException("there is no log");
         var (history, last, snapshotBytes) = ReadHistory(disk, LogEnd.Read(disk) ?? default, log);
+        if (CommitNote.Read(disk) is var committed && committed > history.Last)
+        {
+            RestoredMarkerFile.Create(disk, $"{committed} was committed, but the log ends at {history.Last}", log);
+            disk.Delete(StorageNames.Committed);
+        }
         var epochsMatchLog = accepted is (var promised, HasVote: true)
             && current?.Epoch >= history.Last.Epoch && current?.Epoch <= promised;
         if (!hasPeers && history.Last > Zxid.Zero && !epochsMatchLog)
@@ -102,11 +98,18 @@ public static class Recovery
         if (history.Members is { } changed && FoundersFile.Read(disk) is null)
             FoundersFile.Write(disk, changed.Founders);     // A snapshot can be ahead of the log.
         var durable = DurableOf(disk, accepted, current?.Epoch, history);
-        durable = durable with { Founders = FoundersFile.Read(disk), IsRestored = isRestored && durable.HasPast };
+        durable = durable with { Founders = FoundersFile.Read(disk) };
+        if (accepted is not null && RestoredMarkerFile.Exists(disk)) durable = AsRestored(durable);
         disk.FlushFolder(StorageNames.Folder);
 
         var isAlone = ForeignFiles.TextOf(disk, StorageNames.Members) is [_, ..] members && !members.Contains(',');
-        if (!durable.HasVote && !isAlone && !isObserver)
+        if (durable.IsRestored && !hasPeers)
+            log.LogWarning("{Folder} comes from a backup. No other server has a copy, so this one serves what it has, "
+                + "up to zxid {Last}", disk.Root, history.Last);
+        else if (durable.IsRestored && !isObserver)
+            log.LogInformation("{Folder} comes from a backup, so this server has no vote until it has caught up with a "
+                + "leader, or all voters run", disk.Root);
+        else if (!durable.HasVote && !isAlone && !isObserver)
             log.LogWarning("{Folder} may lack data, so this server has no vote yet. If the ensemble is new, start all "
                 + "its servers. Otherwise this server gets its vote after it has copied everything from its leader",
                 disk.Root);
@@ -116,6 +119,12 @@ public static class Recovery
         var parts = snapshotBytes is null ? null : SnapshotFile.ReadParts(disk, history.Base);
         return new(durable, null, last) { SnapshotParts = parts, SnapshotBytes = snapshotBytes ?? 0 };
     }
+
+    /// <summary>A restored server has no vote. If it has never had a vote or a leader's history, its copy is worth no
+    /// more than an empty folder.</summary>
+    [Rule("ZAB-DISK-13")]
+    private static Durable AsRestored(Durable disk) =>
+        disk with { HasVote = false, IsRestored = disk.HasPast && (disk.HasVote || disk.CurrentEpoch > 0) };
 
     /// <summary>Checks the newest snapshot, if there is one, and reads the log after it.</summary>
     /// <param name="disk">The server's folders.</param>
@@ -198,14 +207,15 @@ public static class Recovery
                 end = records.Count == 0 ? LogFormat.FileHeader : records[^1].End;
             }
             if (isLast && synced.CompareTo((content.Sequence, end)) > 0)
-                throw new MissingDataException($"the log was synced up to byte {synced.Offset} of file number "
-                    + $"{synced.Sequence}, but ends at byte {end} of file number {content.Sequence}, {name}")
-                {
-                    IsHotBackup = synced.Sequence == content.Sequence && WasCopiedInUse(disk, content, baseZxid),
-                };
-            if (content.EndsAtGap)
-                log.LogWarning("{File} was copied while its server wrote to it, so it ends at offset {Offset}",
-                    SplitDisk.FullPath(disk, name), content.End);
+            {
+                var missing = $"the log was synced up to byte {synced.Offset} of file number {synced.Sequence}, but "
+                    + $"ends at byte {end} of file number {content.Sequence}, {name}";
+                if (!isCopy || synced.Sequence != content.Sequence || !IsWholeCopy(disk, content, baseZxid))
+                    throw new MissingDataException(missing);
+                RestoredMarkerFile.Create(disk, missing, log);
+            }
+            else if (content.EndsAtGap)
+                RestoredMarkerFile.Create(disk, $"{name} was copied while its server wrote at byte {end}", log);
             else if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",

@@ -3,8 +3,8 @@ using Reference.Hosting;
 
 namespace Reference.Ensemble.Storage;
 
-/// <summary>The file <c>.restored</c> says that the folder comes from a backup, until the server joins an epoch. The
-/// operator creates it if the server can't notice the restore.</summary>
+/// <summary>The file <c>.restored</c> says that the folder comes from a backup, until the server enters an epoch.
+/// Recovery creates it at any sign of an old disk, and the operator does if there is no such sign.</summary>
 [Rule("ZAB-DISK-13")]
 internal static class RestoredMarkerFile
 {
@@ -18,13 +18,20 @@ internal static class RestoredMarkerFile
     public static void CreateInCopy(IDisk disk, ILogger log)
     {
         if (disk.IsCopy(StorageNames.AcceptedEpoch) && disk.IsCopy(StorageNames.CurrentEpoch))
-        {
-            disk.Open(Name, create: true).Dispose();
-            disk.FlushFolder("");
-        }
-        if (Exists(disk))
-            log.LogInformation("{Folder} is a copy, so this server skips epochs if it leads first", disk.Root);
+            Create(disk, "its epoch files were created after their last write", log);
     }
 
-    public static void Delete(IDisk disk) => disk.Delete(Name);
+    /// <summary>Call this before recovery removes the sign.</summary>
+    public static void Create(IDisk disk, string sign, ILogger log)
+    {
+        log.LogWarning("{Folder} is an older copy: {Sign}", disk.Root, sign);
+        disk.Open(Name, create: true).Dispose();
+        disk.FlushFolder("");
+    }
+
+    public static void Delete(IDisk disk)
+    {
+        disk.Delete(Name);
+        disk.FlushFolder("");
+    }
 }

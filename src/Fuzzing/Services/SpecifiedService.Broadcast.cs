@@ -12,7 +12,7 @@ internal sealed partial class SpecifiedService
         Snapshots = new("COORD-INV-10", "a snapshot has the hash of the data that it holds"),
         Stops = new("COORD-INV-21", "a serving server stops at a snapshot, a new epoch or an impossible transaction");
 
-    /// <summary>A restore from a backup skips more epochs than this (ZAB-DISK-13).</summary>
+    /// <summary>A restore from a backup skips more epochs than this (ZAB-VOTE-7).</summary>
     private const int SkippedEpochs = 1000;
 
     private ImmutableArray<LogEntry> _log = [];

@@ -46,7 +46,11 @@ public static class ZabCodec
         return kind switch
         {
             1 or 16 => ReadNotification(ref reader, hasMembers: kind == 16),
-            2 => new CEpoch(reader.ReadInt32()) { HasVote = reader.ReadBoolean() },
+            2 => new CEpoch(reader.ReadInt32())
+            {
+                HasVote = reader.ReadBoolean(),
+                IsRestored = IsAtBoolean(ref reader) && reader.ReadBoolean(),
+            },
             3 => new NewEpoch(reader.ReadInt32()),
             4 => new AckEpoch(reader.ReadBoolean(), reader.ReadInt32(), reader.ReadZxid(), ReadZxids(ref reader)),
             5 => new Diff(reader.ReadZxid()),
@@ -95,6 +99,7 @@ public static class ZabCodec
                 writer.Write(2);
                 writer.Write(m.AcceptedEpoch);
                 writer.Write(m.HasVote);
+                if (m.IsRestored) writer.Write(true);       // Older releases don't look for it.
                 break;
             case NewEpoch m:
                 writer.Write(3);
@@ -156,10 +161,13 @@ public static class ZabCodec
             HasAcceptedEpoch = reader.ReadBoolean(),
             Members = hasMembers ? MemberConfigCodec.Read(ref reader) : null,
         };
-        return reader.End || reader.NextMessagePackType != MessagePackType.Boolean
-            ? m
-            : m with { CanVote = reader.ReadBoolean(), Vote = m.Vote with { Failures = reader.ReadInt32() } };
+        return IsAtBoolean(ref reader)
+            ? m with { CanVote = reader.ReadBoolean(), Vote = m.Vote with { Failures = reader.ReadInt32() } }
+            : m;
     }
+
+    private static bool IsAtBoolean(ref MessagePackReader reader) =>
+        !reader.End && reader.NextMessagePackType == MessagePackType.Boolean;
 
     private static Vote ReadVote(ref MessagePackReader reader) =>
         new(new(reader.ReadInt32()), reader.ReadInt32(), reader.ReadZxid());

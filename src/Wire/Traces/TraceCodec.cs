@@ -79,6 +79,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(13, typeof(Zab.Vote), nameof(Zab.Vote.Failures))]
 [AddedInFormat(14, typeof(PartitionAnswer), nameof(PartitionAnswer.Extent), nameof(PartitionAnswer.Folder))]
 [AddedInFormat(15, typeof(Zab.Durable), nameof(Zab.Durable.IsRestored))]
+[AddedInFormat(16, typeof(Zab.CEpoch), nameof(Zab.CEpoch.IsRestored))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 15, Oldest = 3;
+    public const int Current = 16, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACEF"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACEG"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -36,7 +36,8 @@ internal static class TraceFormat
     /// gained a field has another hash, even if it behaves the same.</summary>
     public static bool HashesAlike(int format, string kind) => kind switch
     {
-        "broadcast" or "service" => format >= 15,
+        "broadcast" => format >= 16,
+        "service" => format >= 15,
         "replica" => format >= 5,
         "coordinator" => format >= 12,
         "controller" => format >= 14,

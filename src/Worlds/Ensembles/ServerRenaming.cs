@@ -38,6 +38,7 @@ internal sealed class ServerRenaming(int[] places)
                 Ahead = [.. term.Ahead.Select(history => history with { Candidate = Of(history.Candidate) })],
                 MostRecent = term.MostRecent is { } best ? best with { Candidate = Of(best.Candidate) } : null,
                 Acks = ImmutableArray.CreateRange(term.Acks, Of).Sort(),
+                Restored = term.Restored.IsEmpty ? term.Restored : Of(term.Restored),
             },
         },
     };

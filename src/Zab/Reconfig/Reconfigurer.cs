@@ -31,7 +31,8 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
     protected virtual ReconfigStep OnFolderRead(ReconfigState s, Durable disk)
     {
         var stored = zab.MembersOf(Peer.Recover(disk));
-        if (disk.HasVote && !stored.IsJoint && (WhyCopy(disk, stored) ?? WhyOutOfReach(stored)) is { } why)
+        var mayVote = disk.HasVote || disk.IsRestored;
+        if (mayVote && !stored.IsJoint && (WhyCopy(disk, stored) ?? WhyOutOfReach(stored)) is { } why)
             return new(s, [new RefuseStart(why)]);
         return new(s, stored.HasServersOf(zab.Configured) ? [] : [WarningOfOtherLines(stored)]);
     }

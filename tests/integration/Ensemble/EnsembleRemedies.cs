@@ -24,7 +24,7 @@ public sealed class EnsembleRemedies : IAsyncLifetime
     {
         File.WriteAllText(At("1/version-2/currentEpoch"), "damaged");
         var message = Refusal<CorruptFileException>("move the folder version-2 out of dataDir and dataLogDir");
-        Assert.Contains("Never restore one server", message, StringComparison.Ordinal);
+        Assert.Contains("create the empty file .restored", message, StringComparison.Ordinal);
 
         MoveAway("1/version-2");
         MoveAway("1-log/version-2");
@@ -80,7 +80,7 @@ public sealed class EnsembleRemedies : IAsyncLifetime
             Copy("3-log/version-2", "log.*", $"{id}-log/version-2");
         }
 
-        await AssertRecovered(1, 2);
+        await AssertRecovered(1, 2, 3);
     }
 
     [Fact]

@@ -55,6 +55,8 @@ public sealed class MisplacedFolderTests : EditedEnsemble
         File.WriteAllText(Folder.At("1/version-2/members"), "1,2,3\n");
 
         Assert.Contains($":{original}:", Assert.Throws<UserError>(() => Start(1, [1, 4, 5])).Message);
+        File.WriteAllText(Folder.At("1/.restored"), "");
+        Assert.Contains($":{original}:", Assert.Throws<UserError>(() => Start(1, [1, 4, 5])).Message);
         File.Delete(Folder.At($"1/{EarlierLines.Name}"));
         Assert.Contains("ensemble of servers {1,2,3}", Assert.Throws<UserError>(() => Start(1, [1, 4, 5])).Message);
         Assert.Equal("1,2,3\n", File.ReadAllText(Folder.At("1/version-2/members")));

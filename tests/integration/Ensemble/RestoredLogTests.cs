@@ -12,23 +12,58 @@ namespace Reference.Integration.Ensemble;
 /// <summary>An ensemble server starts from a copy of its folder.</summary>
 public sealed class RestoredLogTests
 {
-    [Fact, Trait("Rule", "ZAB-DISK-13"), Trait("Tier", "Full")]
-    public async Task A_restored_quorum_does_not_reuse_an_epoch_that_only_an_offline_server_has_seen()
+    private const int Writes = 20;
+
+    /// <summary>The ways in which a server can tell that its folder is old.</summary>
+    public enum Sign { None, FileTimes, Marker, LaterLogEnd }
+
+    [Theory, InlineData(Sign.FileTimes), InlineData(Sign.Marker), InlineData(Sign.LaterLogEnd)]
+    [Trait("Rule", "ZAB-DISK-13"), Trait("Tier", "Full")]
+    public async Task A_restored_and_a_stale_voter_wait_for_the_third_which_has_more_writes(Sign sign)
     {
         await using var cluster = new Cluster();
-        await cluster.WaitForLeaderAsync();
-        foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
-        using var older = cluster.Folder.Copy();
-        foreach (var id in cluster.Peers.Keys) cluster.Start(id);
-        await CreateAsync(cluster, "/old");
+        await RestoreOneAndLeaveOneStaleAsync(cluster, sign);
 
-        await RestoreTwoServersAsync(cluster, older);
-        await CreateAsync(cluster, "/new");
+        await Cluster.UntilAsync(() => cluster.StatusOf(2).IsServing
+            || cluster.Warnings.Any(line => line.Contains("server 1 (this one) has a restored folder")));
         cluster.Start(3);
-        await cluster.WaitForLeaderAsync();
 
-        await using var late = await cluster.ConnectClientAsync(server: 3);
-        Assert.Equal(["new", "zookeeper"], (await late.GetChildrenAsync("/")).Order());
+        await cluster.WaitForLeaderAsync();
+        await using var client = await cluster.ConnectClientAsync(server: 1);
+        Assert.Equal(Writes, (await client.GetChildrenAsync("/first")).Count());
+    }
+
+    [Fact, Trait("Rule", "ZAB-VOTE-6"), Trait("Tier", "Full")]
+    public async Task The_latest_backup_of_a_restored_ensemble_wins_although_its_server_starts_last()
+    {
+        await using var cluster = new Cluster();
+        await CreateAsync(cluster, "/first");
+        using var older = cluster.Folder.Copy();
+        await CreateAsync(cluster, "/second");
+        using var newer = cluster.Folder.Copy();
+
+        await RestoreAsync(cluster, older, Sign.FileTimes, 2, 3);
+        await cluster.WaitForWarningAsync("server 3 (this one) has a restored folder");
+        Restore(cluster, newer, Sign.FileTimes, 1);
+        cluster.Start(1);
+
+        await cluster.WaitForLeaderAsync();
+        await using var client = await cluster.ConnectClientAsync(server: 3);
+        Assert.Equal(["first", "second", "zookeeper"], (await client.GetChildrenAsync("/")).Order());
+    }
+
+    [Fact, Trait("Rule", "ZAB-VOTE-6"), Trait("Tier", "Full")]
+    public async Task Two_restored_voters_elect_a_leader_once_the_third_runs_with_an_empty_folder()
+    {
+        await using var cluster = new Cluster();
+        await CreateAsync(cluster, "/first");
+        using var backup = cluster.Folder.Copy();
+
+        await RestoreAsync(cluster, backup, Sign.Marker, 1, 2);
+        Directory.Delete(cluster.Folder.At("3"), recursive: true);
+        cluster.Start(3);
+
+        await CreateAsync(cluster, "/first/second");
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "COORD-MOVE-4"), Trait("Tier", "Full")]
@@ -42,7 +77,7 @@ public sealed class RestoredLogTests
         using var backup = cluster.Folder.Copy();
         if (writesAfterBackup) await client.CreateAsync("/lock", default, CreateMode.Ephemeral);
 
-        await RestoreTwoServersAsync(cluster, backup);
+        await RestoreAsync(cluster, backup, Sign.FileTimes, 1, 2, 3);
         await CreateAsync(cluster, "/new");
 
         var expected = writesAfterBackup ? ClientState.Expired : ClientState.Connected;
@@ -60,15 +95,31 @@ public sealed class RestoredLogTests
         await using (var restored = new ServerOnDisk(folder))
         {
             Assert.Equal((2, true), (restored.Recovered.Durable.AcceptedEpoch, restored.Recovered.Durable.IsRestored));
+            Assert.False(restored.Recovered.Durable.HasVote);
             await restored.WriteAsync(new EnterEpoch(2));
         }
 
         await using var restarted = new ServerOnDisk(folder);
-        Assert.False(restarted.Recovered.Durable.IsRestored);
+        Assert.Equal((false, false), (restarted.Recovered.Durable.IsRestored, restarted.Recovered.Durable.HasVote));
+    }
+
+    [Theory, InlineData(1), InlineData(2), Trait("Rule", "ZAB-DISK-13")]
+    public async Task A_log_that_ends_before_the_zxid_in_committed_counts_as_restored(uint committed)
+    {
+        using var folder = new TemporaryFolder();
+        await using (var first = new ServerOnDisk(folder)) await first.WriteAsync([.. FirstEpoch, Entry(1, 1)]);
+        using (var disk = new FileDisk(folder.Path))
+        using (var note = new CommitNote(disk))
+            note.Advance(Zxid.Of(1, committed));
+
+        await using var restarted = new ServerOnDisk(folder);
+
+        var durable = restarted.Recovered.Durable;
+        Assert.Equal((committed == 2, committed == 1), (durable.IsRestored, durable.HasVote));
     }
 
     [Fact, Trait("Rule", "ZAB-DISK-12")]
-    public async Task A_server_whose_snapshot_is_ahead_of_a_restored_leader_exits_with_advice()
+    public async Task A_server_whose_snapshot_is_ahead_of_a_leader_that_missed_its_restore_exits_with_advice()
     {
         await using var cluster = new Cluster(each => each.MyId == 3 ? each with { SnapCount = 4 } : each);
         await CreateAsync(cluster, "/first");
@@ -77,7 +128,7 @@ public sealed class RestoredLogTests
         for (var more = 0; !Recovery.Zxids(disk, "snapshot.").Exists(zxid => zxid.Counter > 10); more++)
             await CreateAsync(cluster, $"/{more}");
 
-        await RestoreTwoServersAsync(cluster, older);
+        await RestoreAsync(cluster, older, Sign.None, 1, 2);
         await cluster.WaitForLeaderAsync();
         cluster.Start(3);
 
@@ -86,18 +137,20 @@ public sealed class RestoredLogTests
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "ZAB-DISK-12"), Trait("Tier", "Full")]
-    public async Task A_server_whose_log_is_shorter_than_logEnd_may_vote_only_if_restored_from_a_backup(bool isBackup)
+    public async Task A_log_that_is_shorter_than_logEnd_gives_no_vote_and_is_kept_only_if_it_is_a_backup(bool isBackup)
     {
         using var folder = new TemporaryFolder();
         await using (var first = new ServerOnDisk(folder)) await first.WriteAsync([.. FirstEpoch, Entry(1, 1)]);
         using var copy = folder.Copy();
         await using (var second = new ServerOnDisk(folder)) await second.WriteAsync(Entry(1, 2));
         File.Copy(folder.At(StorageNames.LogEnd), copy.At(StorageNames.LogEnd), overwrite: true);
-        File.SetLastWriteTimeUtc(copy.At(FirstLog), DateTime.UtcNow.AddHours(isBackup ? -1 : 1));
+        foreach (var file in Directory.GetFiles(copy.At(StorageNames.Folder)))
+            File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(isBackup ? -1 : 1));
 
         await using var restarted = new ServerOnDisk(copy);
 
-        Assert.Equal(isBackup, restarted.Recovered.Durable.HasVote);
+        Assert.Equal((false, isBackup), (restarted.Recovered.Durable.HasVote, restarted.Recovered.Durable.IsRestored));
+        Assert.Equal(isBackup ? ["1.1"] : [], restarted.History);
     }
 
     [Theory, InlineData(0), InlineData(-8), Trait("Rule", "ZAB-DISK-12")]
@@ -112,7 +165,7 @@ public sealed class RestoredLogTests
 
         await using var restarted = new ServerOnDisk(folder);
 
-        Assert.False(restarted.Recovered.Durable.HasVote);
+        Assert.Equal((false, false), (restarted.Recovered.Durable.HasVote, restarted.Recovered.Durable.IsRestored));
     }
 
     [Theory, InlineData(0), InlineData(40), Trait("Rule", "ZAB-DISK-12")]
@@ -182,18 +235,43 @@ public sealed class RestoredLogTests
         await cluster.WaitUntilConvergedAsync();
     }
 
-    /// <summary>Stops all servers, and starts the first two from a backup, with file times as tar leaves them.
+    /// <summary>Servers 1 and 3 commit writes that server 2 misses. Then only 1 and 2 run, and 1 has forgotten them.
     /// </summary>
-    private static async Task RestoreTwoServersAsync(Cluster cluster, TemporaryFolder backup)
+    private static async Task RestoreOneAndLeaveOneStaleAsync(Cluster cluster, Sign sign)
     {
-        foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
-        foreach (var id in new[] { 1, 2 })
+        await CreateAsync(cluster, "/first");
+        await cluster.StopAsync(2);
+        await cluster.WaitForLeaderAsync();
+        using var backup = cluster.Folder.Copy();
+        await using (var client = await cluster.ConnectClientAsync(server: 1))
+            for (var write = 0; write < Writes; write++) await client.CreateAsync($"/first/{write}", default);
+
+        await RestoreAsync(cluster, backup, sign, 1);
+        cluster.Start(2);
+    }
+
+    /// <summary>Stops all servers, and starts some from a backup.</summary>
+    private static async Task RestoreAsync(Cluster cluster, TemporaryFolder backup, Sign sign, params int[] ids)
+    {
+        foreach (var id in cluster.RunningIds.ToArray()) await cluster.StopAsync(id);
+        foreach (var id in ids)
         {
-            Directory.Delete(cluster.Folder.At($"{id}"), recursive: true);
-            Directory.Move(backup.At($"{id}"), cluster.Folder.At($"{id}"));
-            foreach (var file in Directory.GetFiles(cluster.Folder.At($"{id}/version-2")))
-                File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1));
+            Restore(cluster, backup, sign, id);
             cluster.Start(id);
+        }
+    }
+
+    private static void Restore(Cluster cluster, TemporaryFolder backup, Sign sign, int id)
+    {
+        var logEnd = $"{id}/{StorageNames.LogEnd}";
+        if (sign == Sign.LaterLogEnd) File.Copy(cluster.Folder.At(logEnd), backup.At(logEnd), overwrite: true);
+        if (sign == Sign.Marker) File.WriteAllText(backup.At($"{id}/.restored"), "");
+        Directory.Delete(cluster.Folder.At($"{id}"), recursive: true);
+        Directory.Move(backup.At($"{id}"), cluster.Folder.At($"{id}"));
+        foreach (var file in Directory.GetFiles(cluster.Folder.At($"{id}/version-2")))
+        {
+            var isOld = sign == Sign.FileTimes || (sign == Sign.LaterLogEnd && file.EndsWith("log.1"));
+            File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(isOld ? -1 : 1));
         }
     }
 }

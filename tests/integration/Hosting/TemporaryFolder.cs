@@ -17,7 +17,10 @@ internal sealed class TemporaryFolder : IDisposable
             var to = copy.At(System.IO.Path.GetRelativePath(Path, file));
             Directory.CreateDirectory(System.IO.Path.GetDirectoryName(to)!);
             // .NET refuses to read a file that a server has locked.
-            if (System.IO.Path.GetFileName(file) != "lock") File.Copy(file, to);
+            if (System.IO.Path.GetFileName(file) == "lock") continue;
+            File.Copy(file, to);
+            // With the original's time, a server would take the file for a restored one.
+            File.SetLastWriteTimeUtc(to, DateTime.UtcNow);
         }
         return copy;
     }

@@ -23,6 +23,9 @@ public sealed class StoredDataTests
         // With another boot id, a broker would take kill -9 for a power failure.
         foreach (var file in Directory.GetFiles(recording.Path, ".boot-id", SearchOption.AllDirectories))
             File.WriteAllText(file, $"{Broker.Cluster.BootId.Read()}\n");
+        // With their recorded times, the ensemble's servers would take the upgrade for a restore.
+        foreach (var file in Directory.GetFiles(recording.Path, "*Epoch", SearchOption.AllDirectories))
+            File.SetLastWriteTimeUtc(file, DateTime.UtcNow);
         await using var cluster = LocalCluster.OnFreePorts(
             recording.At(end), new(Trace: false, CheckInvariants: false) { Nodes = Recording.LayoutOf(end) });
         // The recorded offsets get older every day.

@@ -22,19 +22,6 @@ public class PeerDiscoveryTests
         Assert.Equal<Effect>([new Persist(new AcceptEpoch(7))], step.Effects);
     }
 
-    [Fact, Trait("Rule", "ZAB-DISK-13")]
-    public void A_restored_leader_skips_a_thousand_epochs()
-    {
-        var leader = Leading(Server(3), Disk(2, 2) with { IsRestored = true });
-        var step = Server(3).After(leader, One.Sends(new CEpoch(3)));
-        Assert.Equal<Effect>([new Persist(new AcceptEpoch(1003))], step.Effects);
-    }
-
-    [Fact, Trait("Rule", "ZAB-DISK-13")]
-    public void A_disk_counts_as_restored_until_the_server_accepts_or_joins_an_epoch() => Assert.All(
-        new Write[] { new AcceptEpoch(3), new EnterEpoch(2) },
-        write => Assert.False((Disk(2, 2) with { IsRestored = true }).After(write).IsRestored));
-
     [Fact, Trait("Rule", "ZAB-DISC-3")]
     public void A_leader_steps_down_if_a_follower_has_accepted_a_later_epoch()
     {

@@ -81,6 +81,16 @@ internal sealed class ScriptedEnsemble
         _world = _world with { Servers = _world.Servers.SetItem(id - 1, ZabServer.With(Durable.Empty)) };
     }
 
+    public Durable DiskOf(int id) => _world.Servers[id - 1].Disk;
+
+    /// <summary>Kills a server if it runs, and gives it an earlier <see cref="DiskOf"/>.</summary>
+    public void Restore(int id, Durable backup)
+    {
+        if (this[id] is not null) Kill(id);
+        var restored = ZabServer.With(backup with { HasVote = false, IsRestored = true });
+        _world = _world with { Servers = _world.Servers.SetItem(id - 1, restored) };
+    }
+
     /// <summary>Breaks the link between two servers until the test calls <see cref="Heal"/>. A leader doesn't notice
     /// that.</summary>
     public void Cut(int a, int b)
