@@ -12,7 +12,8 @@ internal static class LimitsText
     public static string Of(ZabSetup s) => $"{Kind(s.Scope)}: {s.Servers} servers" + AtMost(
         (s.Scope == ZabScope.Detailed ? 0 : s.Rounds, s.Scope == ZabScope.Oracle ? "epoch" : "election round"),
         (s.Proposals, s.AllowsChanges ? "request" : "write"), (s.Snapshots, "snapshot"), (s.Crashes, "power failure"),
-        (ZabMoves.IsReducedOracle(s) ? 0 : s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"))
+        (ZabMoves.IsReducedOracle(s) ? 0 : s.Breaks, "broken connection"),
+        (s.LostDisks, s.RestoresDisks ? "restored disk" : "emptied disk"))
         + (s.AllowsChanges
             ? $"; the voters {Set(s.Members)} can become {string.Join(" or ", s.Changes.Select(Set))}" : "");
 

@@ -26,6 +26,15 @@ public static class EnsembleWorlds
             Invariants = invariants.IsDefault ? [] : invariants,
         };
 
+    /// <summary>Returns the settings for a simulation in which one server is restored from a backup.</summary>
+    internal static ZabSetup RestoredDisk() => new(3, 0, 0, 1, 0, settings => new Peer(settings))
+    {
+        Disks = [Disk(1, 0), Disk(1, 0), Disk(1, 0)],
+        LostDisks = 1,
+        RestoresDisks = true,
+        LosesOnlyWrittenDisks = true,
+    };
+
     /// <summary>Returns the settings of an ensemble without elections. The simulation itself appoints the
     /// leaders.</summary>
     public static ZabSetup Oracle(Func<PeerSettings, Peer>? rules = null, int servers = 3, int rounds = 3,

@@ -172,7 +172,8 @@ public static class ZabMoves
             else if (budgets.Snapshots > 0 && state.Delivered > state.Durable.History.Base) moves.Add(new(Snap, i));
             var mayCrash = !setup.CrashesOnlyLeaders || state is { Leading: not null, Phase: >= Phase.Synchronization };
             if (budgets.Crashes > 0 && mayCrash) AddCrashes(setup, server, i, moves);
-            if (budgets.LostDisks > 0) moves.Add(new(Crash, i, EmptyDisk));
+            var mayLoseDisk = !setup.LosesOnlyWrittenDisks || server.Disk.History.Last > Zxid.Zero;
+            if (budgets.LostDisks > 0 && mayLoseDisk) moves.Add(new(Crash, i, EmptyDisk));
             if (setup.Scope == ZabScope.Oracle && (state.Phase == Phase.Election || setup.Reduced))
                 AddAppointments(ref f, server, i, moves);
         }

@@ -129,7 +129,7 @@ public sealed partial record ZabServer(
                 left = left with { State = null, Pending = [], Alarms = 0, Applied = [], Snapshot = null, Round = 1 };
                 return new(left, null, [], Pending.Count - number);
             case LocalMove.LoseDisk:
-                return new(With(Durable.Empty), null, [], Pending.Count);
+                return new(With(setup.DiskAfterLoss(i)), null, [], Pending.Count);
             case LocalMove.Appoint when number != i:
                 var announcement = new Notification(new(new(number + 1), 0, Zxid.Zero), State!.Round, Standing.Leading)
                 {

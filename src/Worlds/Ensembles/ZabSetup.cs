@@ -48,6 +48,17 @@ public sealed record ZabSetup(
     /// <summary>How many times per run, at most, a server crashes and loses all data on its disk.</summary>
     public int LostDisks { get; init; }
 
+    /// <summary>Whether such a disk is restored from a backup, which has its content from the start of the run.
+    /// </summary>
+    internal bool RestoresDisks { get; init; }
+
+    /// <summary>Whether only a disk with a transaction can be lost. Most random runs would lose it too early to do
+    /// harm.</summary>
+    internal bool LosesOnlyWrittenDisks { get; init; }
+
+    internal Durable DiskAfterLoss(int i) =>
+        RestoresDisks ? Disks[i] with { HasVote = false, IsRestored = true } : Durable.Empty;
+
     /// <summary>Whether a restarted server flushes its files to disk. Data written before the restart may still be only
     /// in the page cache, so without this flush a power failure can destroy it.</summary>
     public bool SyncsWhatItReads { get; init; } = true;

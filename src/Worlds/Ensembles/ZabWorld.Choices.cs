@@ -167,7 +167,8 @@ public sealed partial record ZabWorld
     private string? LossOf(Move crash)
     {
         var (pending, kept) = (Servers[crash.Owner].Pending, KeptWrites(crash));
-        if (crash.Other is ZabMoves.EmptyDisk or Wiped) return "forgets everything";
+        if (crash.Other is ZabMoves.EmptyDisk or Wiped)
+            return Setup.RestoresDisks ? "is restored from a backup" : "forgets everything";
         if (kept > pending.Count) return "forgets all unsynced data";
         return kept == pending.Count ? null : $"forgets {ZabText.Of(pending.Skip(kept))}";
     }

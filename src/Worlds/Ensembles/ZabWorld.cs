@@ -278,6 +278,7 @@ public sealed partial record ZabWorld(
                 LocalMove.SnapshotDone => $"{i + 1} disk: snapshot {server.Snapshot!.Value.Zxid}",
                 LocalMove.Appoint =>
                     number == i ? $"the oracle names {i + 1} as leader" : $"{i + 1} joins {number + 1}",
+                LocalMove.LoseDisk when step.Next.Disk.IsRestored => $"{i + 1} crashes and is restored from a backup",
                 LocalMove.LoseDisk => $"{i + 1} crashes and loses its disk",
                 LocalMove.Crash when number > server.Pending.Count =>
                     $"{i + 1} loses power, and data that it had read but not synced; on disk: {step.Next.Disk}",

@@ -48,3 +48,14 @@ public class CountsWhatItRead : Recovery
     /// <inheritdoc/>
     public override bool SyncsWhatItReads => false;
 }
+
+/// <summary>Bug G5: a server that knows that its disk comes from a backup votes like any other. Together with a stale
+/// server, it can elect a leader that lacks committed transactions.</summary>
+/// <remarks>Source: this project, and ZooKeeper, whose servers don't notice a restore.</remarks>
+internal class RestoredDiskVotes(PeerSettings settings) : Peer(settings), IModelExempt
+{
+    protected override Step GainVoteAfterRestore(NodeState s) => Write(s, new GainVote());
+
+    protected override bool MayBeginWith(NodeState s, ImmutableArray<NodeId> servers, LearnerStage stage) =>
+        HasQuorum(servers);
+}

@@ -159,6 +159,8 @@ public static partial class ZooBugs
             [typeof(NewByAQuorum)], NewEnsemble(), BySimulation, DataLoss) { HeadStart = 14 },
         new("G4", "ZAB-DISK-6", "A restarted server acknowledges data that it has read but not synced to disk.",
             [typeof(CountsWhatItRead)], ReadFromCache(), ByExplorer, DataLoss) { HeadStart = 12 },
+        new("G5", "ZAB-VOTE-5", "A server that was restored from a backup votes like any other.",
+            [typeof(RestoredDiskVotes)], RestoredDisk(), BySimulation, DataLoss) { HeadStart = 14 },
     ];
 
     private static ZooBug[] Service() =>

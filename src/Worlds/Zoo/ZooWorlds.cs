@@ -46,6 +46,9 @@ public static class ZooWorlds
     public static WorldEntry NewEnsemble() => Entries.Ensemble("new-ensemble",
         EnsembleWorlds.LostDisk() with { Crashes = 0, Breaks = 0, Proposals = 1 }, "all servers are new");
 
+    /// <summary>Creates an ensemble in which one server comes back with the disk that it had at first.</summary>
+    internal static WorldEntry RestoredDisk() => Entries.Ensemble("restored-disk", EnsembleWorlds.RestoredDisk());
+
     /// <summary>Creates a simulated ensemble in which a restarted server can read unsynced data from the operating
     /// system's cache.</summary>
     /// <remarks>With bug G4, a server doesn't sync this data.</remarks>
