@@ -29,7 +29,7 @@ public sealed partial class EnsembleLoop : IMonitored
     };
 
     /// <inheritdoc/>
-    public string? WhyNotHealthy => Broadcast.Stall;
+    public string? WhyNotHealthy => Broadcast.Stall ?? Broadcast.Storage.LostTransactions;
 
     /// <summary>The id of the established leader, or null while this server knows none.</summary>
     internal int? LeaderId => Volatile.Read(ref _published) is

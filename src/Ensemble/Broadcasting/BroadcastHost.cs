@@ -26,7 +26,7 @@ internal sealed class BroadcastHost : IDisposable
                 IdStored = loop.OnIdStored,
                 KeepsHeadroom = settings.IsBehindController,
             };
-        if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
+        loop.CommitNote = new(disk);
         _peers = OpenPort(loop.PeerAddress?.Port ?? 0,
             () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers"),
                 loop.AllowsChanges, loop.PeerAddress)
@@ -80,7 +80,7 @@ internal sealed class BroadcastHost : IDisposable
     {
         ClosePort();
         _storage.Dispose();
-        _loop.CommitNote?.Dispose();
+        _loop.CommitNote.Dispose();
         _loop.Dispose();
     }
 

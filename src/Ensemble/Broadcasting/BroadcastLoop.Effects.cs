@@ -22,7 +22,9 @@ internal sealed partial class BroadcastLoop
 
     private void Take(Input input)
     {
+        var history = State.Durable.History;
         var step = _broadcast.Take(input);
+        if (input is Zab.Received { Message: Trunc }) SetAsideIfCommitted(history);
         if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
             _logger.LogDebug("{Input} ignored: {Why}", input, why);
         if (MayChangeOrigin(input)) AgreeOnId();

@@ -56,17 +56,15 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     /// <summary>The storage reports to this loop, so it is made after the loop, and set before the loop runs.</summary>
     public EnsembleStorage Storage { get; set; } = null!;
 
-    /// <summary>Is set before the loop runs if the service is to have its data before it has a leader.</summary>
-    public CommitNote? CommitNote { get; set; }
-
     /// <summary>Runs until <see cref="Stop"/> is called.</summary>
     public Task RunAsync()
     {
+        _noted = CommitNote.Zxid;
         CountStart();
         BeginProbe();
         _origin = _origin with { HasUserData = HasUserDataOnDisk() };
         _loop.Inbox.Post(new(null, new Started()));
-        if (CommitNote is not null) _loop.Inbox.Post(new(null, new CommitRecalled(CommitNote.Zxid)));
+        if (_settings.ReadOnlyModeEnabled) _loop.Inbox.Post(new(null, new CommitRecalled(_noted)));
         return _loop.RunAsync();
     }
 
@@ -200,6 +198,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
                 ping.SetResult();
                 break;
             case Stopped:
+                NoteCommit();
                 foreach (var link in _links.Values) link.Close("this server is stopping");
                 _links.Clear();
                 _deferred?.Clear();
@@ -252,7 +251,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     {
         EndProbeIfDone();
         if (!_origin.HasUserData && ServiceHasUserData([])) AgreeOnId();
-        NoteCommit();
+        if (IsNoteDue) NoteCommit();
         if (AllowsChanges) ReportZab();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
@@ -261,18 +260,6 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         WatchDisk();
         _service.Flush();
         _trace?.Flush();
-    }
-
-    /// <summary>Notes the last delivered transaction that is in the log on disk. Recovery takes a later one for a sign
-    /// of a restore.</summary>
-    [Rule("ZAB-DISK-10")]
-    private void NoteCommit()
-    {
-        // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
-        if (CommitNote is null || State.Delivered <= State.Durable.History.Base) return;
-        if (State.Outstanding.Writes.IsEmpty) CommitNote.Advance(State.Delivered);
-        else if (State.Outstanding.Writes[0] is Append { Zxid: { Counter: > 1 } next })
-            CommitNote.Advance(new(Math.Min(State.Delivered.Value, next.Value - 1)));
     }
 
     /// <summary>An item in the inbox of the server's event loop, for example a message from another server or a request

@@ -19,8 +19,9 @@ internal sealed class CommitNote : IDisposable
 
     public CommitNote(IDisk disk)
     {
-        Zxid = Read(disk);
+        var noted = Read(disk);
         _file = disk.Open(StorageNames.Committed, create: true);
+        Save(noted);        // The file takes its room at the start, because the disk may be full later.
     }
 
     public Zxid Zxid { get; private set; }
@@ -32,9 +33,8 @@ internal sealed class CommitNote : IDisposable
             ? new(BinaryPrimitives.ReadInt64BigEndian(bytes))
             : Zxid.Zero;
 
-    public void Advance(Zxid committed)
+    public void Save(Zxid committed)
     {
-        if (committed <= Zxid) return;
         Zxid = committed;
         BinaryPrimitives.WriteInt64BigEndian(_bytes, committed.Value);
         BinaryPrimitives.WriteUInt32BigEndian(_bytes.AsSpan(sizeof(long)), ChecksumOf(_bytes));

@@ -27,6 +27,7 @@ public sealed class EnsembleStorage : IDisposable
     private bool _hasVote;
     private volatile bool _hasFounders;
     private long _logSize;
+    private volatile string[] _lostFiles;
 
     /// <param name="disk">The data folder of the server.</param>
     /// <param name="recovered">The state that recovery found in this folder.</param>
@@ -42,6 +43,8 @@ public sealed class EnsembleStorage : IDisposable
         (_last, _acceptedEpoch, _hasVote) =
             (recovered.Durable.History.Last, recovered.Durable.AcceptedEpoch, recovered.Durable.HasVote);
         _hasFounders = recovered.Durable.Founders is not null;
+        _lostFiles = [.. LostTransactionsFile.AllIn(disk)];
+        if (LostTransactions is { } lost) logger.LogWarning("{Lost}", lost);
         PublishSize();
     }
 
@@ -55,11 +58,19 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>Whether the folder has a <see cref="FoundersFile"/>.</summary>
     internal bool HasFounders => _hasFounders;
 
+    /// <summary>Describes a <see cref="LostTransactionsFile"/> that is still in the folder, or is null. Any thread can
+    /// read this property.</summary>
+    internal string? LostTransactions =>
+        _lostFiles.FirstOrDefault(_disk.Exists) is { } name ? LostTransactionsFile.Describe(_disk, name) : null;
+
     /// <summary>Queues a write. The next call to <see cref="Start"/> begins the write.</summary>
     public void Add(Write write) => _inbox.Add(write);
 
     /// <summary>Queues the ensemble's id like a write, which <see cref="IdStored"/> reports.</summary>
     internal void Add(EnsembleId id) => _inbox.Add(id);
+
+    /// <summary>Queues a <see cref="LostTransactionsFile"/>, which is on disk before any later write begins.</summary>
+    internal void SetAside(ImmutableArray<Entry> lost) => _inbox.Add(lost);
 
     /// <summary>Queues a change to a file that nobody waits for.</summary>
     internal void AddUnsyncedChange(Action<IDisk> change) => _inbox.Add(change);
@@ -103,6 +114,7 @@ public sealed class EnsembleStorage : IDisposable
                     IdStored(id);
                 }
                 else if (batch[i] is Action<IDisk> hint) hint(_disk);
+                else if (batch[i] is ImmutableArray<Entry> lost) await SetAsideAsync(lost).ConfigureAwait(false);
                 else if (batch[i] is Write write)
                 {
                     if (LacksRoomFor(write is InstallSnapshot copy ? SplitSnapshot.LengthOf(copy.Content.Bytes) : 0))
@@ -244,6 +256,15 @@ public sealed class EnsembleStorage : IDisposable
         await _log.SyncAsync().ConfigureAwait(false);
         file.Publish();
         _log.SyncEnd();     // From here on, recovery notices if the record or its snapshot is gone.
+    }
+
+    private async Task SetAsideAsync(ImmutableArray<Entry> lost)
+    {
+        if (LoopScope.IsInsideAny) await Task.Yield();
+        await LostTransactionsFile.WriteAsync(_disk, lost).ConfigureAwait(false);
+        var name = LostTransactionsFile.NameOf(lost[0].Zxid);
+        _lostFiles = [.. _lostFiles, name];
+        _logger.LogError("{Lost}", LostTransactionsFile.Describe(_disk, name));
     }
 
     private void SaveFounders(ImmutableSortedSet<NodeId> founders)

@@ -158,6 +158,10 @@ internal sealed partial class RecoveryDrill
     /// prescribes. It skips the partitions for which the controller should find a leader by itself.</summary>
     private Task AcceptLossesAsync() => Operator.UntilAsync(async () =>
     {
+        // An observer's backup may be later than the voters', and the operator gives up what it has set aside.
+        foreach (var disk in run.EnsembleServers.Select(server => server.Disk))
+            foreach (var file in disk.Files.Where(path => path.Contains("/lost.", StringComparison.Ordinal)).ToList())
+                if (!file.EndsWith(".tmp", StringComparison.Ordinal)) disk.Delete(file);
         // Check twice: at first, brokers may serve the restored metadata, which shows no problem.
         var before = await FindProblemAsync();
         await Process.Running.Sleep(1_000_000);

@@ -5,14 +5,15 @@ using Reference.Hosting;
 namespace Reference.Commands;
 
 /// <summary>The command <c>dump-log</c> shows the files of a partition as text, like Kafka's tool
-/// DumpLogSegments.</summary>
+/// DumpLogSegments, and the transactions that an ensemble server has set aside.</summary>
 public static class DumpLogCommand
 {
     public static Command Make()
     {
         var files = new Option<string>("--files")
         {
-            Description = "The .log, .index, .timeindex, .txnindex or .snapshot files, separated by commas.",
+            Description = "The .log, .index, .timeindex, .txnindex or .snapshot files, separated by commas. Also an "
+                + "ensemble server's files lost.*.",
             Required = true,
         };
         var deep = new Option<bool>("--deep-iteration") { Description = "Show each record." };
@@ -36,6 +37,7 @@ public static class DumpLogCommand
             using var output = new StreamWriter(Console.OpenStandardOutput());
             var shown = Console.IsOutputRedirected ? output : Printable.Writer(output);
             var dump = new LogDump(shown, new(parsed.GetValue(deep), parsed.GetValue(contents) || decodes, decodes));
+            var lost = new LostTransactionsDump(shown, parsed.GetValue(contents));
             var paths = parsed.GetValue(files)!
                 .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             foreach (var file in paths)
@@ -45,14 +47,15 @@ public static class DumpLogCommand
                         $"{file} doesn't exist: give files of a partition's folder, such as 00000000000000000000.log");
                 try
                 {
-                    dump.Dump(file);
+                    if (LostTransactionsDump.Reads(file)) lost.Dump(file);
+                    else dump.Dump(file);
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
                     throw new UserError($"{file} can't be read ({e.Message})");
                 }
             }
-            return dump.IsIntact ? 0 : 1;
+            return dump.IsIntact && lost.IsIntact ? 0 : 1;
         });
         return command;
     }

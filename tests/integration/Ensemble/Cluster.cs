@@ -43,6 +43,8 @@ internal sealed class Cluster : IAsyncDisposable
 
     public ServerStatus StatusOf(int id) => _servers[id].Server.Status;
 
+    public string? WhyNotHealthy(int id) => _servers[id].Server.Monitored.WhyNotHealthy;
+
     public void Start(int id)
     {
         var settings = _change(new EnsembleSettings

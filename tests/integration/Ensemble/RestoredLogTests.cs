@@ -33,6 +33,55 @@ public sealed class RestoredLogTests
         Assert.Equal(Writes, (await client.GetChildrenAsync("/first")).Count());
     }
 
+    [Fact, Trait("Rule", "ZAB-DISK-14"), Trait("Tier", "Full")]
+    public async Task A_voter_sets_aside_the_committed_writes_that_its_leader_lacks_and_dump_log_prints_them()
+    {
+        await using var cluster = new Cluster();
+        await RestoreOneAndLeaveOneStaleAsync(cluster, Sign.None);
+        await CreateAsync(cluster, "/later");
+
+        cluster.Start(3);
+        await cluster.WaitForLeaderAsync();
+
+        var file = Assert.Single(Directory.GetFiles(cluster.Folder.At("3/version-2"), "lost.*"));
+        Assert.Contains(cluster.Warnings, line => line.Contains(Path.GetFileName(file)));
+        var dump = await Clients.Installed.Run(
+            Commands.ClusterProcess.OwnProgram, "", ["dump-log", "--print-data-log", "--files", file]);
+        Assert.Equal(0, dump.ExitCode);
+        Assert.All(Enumerable.Range(0, Writes), n => Assert.Contains($"path: /first/{n} data:", dump.StandardOutput));
+
+        await cluster.StopAsync(3);
+        cluster.Start(3);
+        Assert.Contains(Path.GetFileName(file), cluster.WhyNotHealthy(3));
+        File.Delete(file);
+        Assert.Null(cluster.WhyNotHealthy(3));
+    }
+
+    [Fact, Trait("Rule", "ZAB-DISK-14"), Trait("Tier", "Full")]
+    public async Task A_voter_sets_nothing_aside_if_it_truncates_only_what_was_never_committed()
+    {
+        await using var cluster = new Cluster();
+        await CreateAsync(cluster, "/first");
+        await cluster.StopAsync(3);
+        using var disk = new FileDisk(cluster.Folder.At("3"));
+        var (durable, _, log) = Recovery.Run(disk, NullLogger.Instance);
+        foreach (var id in cluster.RunningIds.ToArray()) await cluster.StopAsync(id);
+        using (log)
+        {
+            for (var more = 1; more <= Writes; more++)
+                log.Add(LogRecordKind.Append, new(durable.History.Last.Value + more), []);
+            await log.SyncAsync();
+        }
+        cluster.Start(1);
+        cluster.Start(2);
+        await CreateAsync(cluster, "/later");
+
+        cluster.Start(3);
+        await cluster.WaitForLeaderAsync();
+
+        Assert.Empty(Directory.GetFiles(cluster.Folder.At("3/version-2"), "lost.*"));
+    }
+
     [Fact, Trait("Rule", "ZAB-VOTE-6"), Trait("Tier", "Full")]
     public async Task The_latest_backup_of_a_restored_ensemble_wins_although_its_server_starts_last()
     {
@@ -110,7 +159,7 @@ public sealed class RestoredLogTests
         await using (var first = new ServerOnDisk(folder)) await first.WriteAsync([.. FirstEpoch, Entry(1, 1)]);
         using (var disk = new FileDisk(folder.Path))
         using (var note = new CommitNote(disk))
-            note.Advance(Zxid.Of(1, committed));
+            note.Save(Zxid.Of(1, committed));
 
         await using var restarted = new ServerOnDisk(folder);
 

@@ -182,7 +182,7 @@ public sealed class StorageTests
         using (var disk = new FileDisk(folder.Path))
         using (DataFolder.Lock(disk, 1, [1, 2, 3]))
         using (var note = new CommitNote(disk))
-            note.Advance(Zxid.Of(1, 2));
+            note.Save(Zxid.Of(1, 2));
         await using (var server = new ServerOnDisk(folder))
         {
             await server.WriteAsync([.. FirstEpoch, Entry(1, 1), Entry(1, 2)]);
