@@ -87,6 +87,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(16, typeof(PartitionOrder), nameof(PartitionOrder.Adding))]
 [AddedInFormat(16, typeof(LeaderAndIsrReceived), nameof(LeaderAndIsrReceived.Adding))]
 [AddedInFormat(16, typeof(ReplicaState), nameof(ReplicaState.Adding))]
+[AddedInFormat(16, typeof(Zab.CEpoch), nameof(Zab.CEpoch.IsRestored))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

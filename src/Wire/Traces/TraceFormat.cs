@@ -36,8 +36,8 @@ internal static class TraceFormat
     /// gained a field has another hash, even if it behaves the same.</summary>
     public static bool HashesAlike(int format, string kind) => kind switch
     {
-        "broadcast" or "service" => format >= 15,
-        "replica" or "controller" or "registrar" => format >= 16,
+        "broadcast" or "replica" or "controller" or "registrar" => format >= 16,
+        "service" => format >= 15,
         "coordinator" => format >= 12,
         _ => true,
     };
