@@ -48,7 +48,8 @@ internal sealed class StoringReplicas(HostedPartitions host, int patienceMs)
     private void EndRound()
     {
         if (_round is not { } round) return;
-        _late.UnionWith(_awaited);
+        // In .NET 11.0, UnionWith of another HashSet can throw if Remove has emptied the target.
+        foreach (var id in _awaited) _late.Add(id);
         _awaited.Clear();
         (_round, _hasLate, round.IsCompleted) = (null, _late.Count > 0, true);
         host.WhenBatchDone(round.Ended.SetResult);
