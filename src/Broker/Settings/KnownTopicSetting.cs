@@ -66,7 +66,8 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
             "Which share of a log must be new before it is compacted."),
         Obeyed("min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", s => Spell(s.MinCompactionLagMs),
             "How long a record is safe from compaction."),
-        Obeyed("min.insync.replicas", "min.insync.replicas", s => Spell(s.MinInsyncReplicas ?? ReplicaCounts.SafeMinInSync),
+        Obeyed("min.insync.replicas", "min.insync.replicas",
+            s => Spell(s.MinInsyncReplicas ?? ReplicaCounts.SafeMinInSync),
             "How many replicas must be in sync for a write with `acks=all`, or all if there are fewer. "
             + "If missing, 1 with fewer than three replicas."),
         Obeyed("preallocate", "log.preallocate", s => Spell(s.Preallocate),

@@ -28,7 +28,8 @@ public partial class Controller
     private TopicAssignment Place(ControllerState s, NewTopic topic, ImmutableArray<BrokerSet> offline)
     {
         if (!topic.Assignment.IsEmpty) return TopicRules.AssignmentOf(topic, [], settings);
-        var (live, factor) = (LiveOrAllCandidates(s), TopicRules.ReplicationFactor(topic, settings, Candidates(s).Count));
+        var live = LiveOrAllCandidates(s);
+        var factor = TopicRules.ReplicationFactor(topic, settings, Candidates(s).Count);
         var narrowed = topic with { ReplicationFactor = Math.Min(factor, live.Count) };
         var placed = RacksOf(s, live) is { HasSeveralRacks: true } racks
             ? racks.Of(TopicRules.Partitions(topic, settings), narrowed.ReplicationFactor, topic.Spread)

@@ -219,7 +219,8 @@ public sealed class BrokerLinkTests : IDisposable
     }
 
     private static BrokerSettings Read(params string[] lines) => BrokerSettings.From(TestSettings.Parse(
-        "server.properties", ["zookeeper.connect=localhost", $"listeners=PLAINTEXT://{Host}:1", "log.dirs=d", .. lines]));
+        "server.properties",
+        ["zookeeper.connect=localhost", $"listeners=PLAINTEXT://{Host}:1", "log.dirs=data", .. lines]));
 
     private async Task<BufferedCommandResult> MigrateAsync(ConfiguredServer server, string acl) =>
         await Cli.Wrap(Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null))
