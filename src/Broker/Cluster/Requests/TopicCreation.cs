@@ -112,6 +112,8 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
             tryCharge = null;
         if (tryCharge?.Invoke(settings.NumPartitions) == false) return ErrorCode.LeaderNotAvailable;
         var creation = _inFlight.GetOrAdd(name, Create);
+        // It may have ended before it was added, and would then answer all later requests.
+        if (creation.IsCompleted) _inFlight.TryRemove(new(name, creation));
         if (tryCharge is not null) cluster.Background.Run(RefundIfFailedAsync(creation, tryCharge));
         return await clock.IsDoneWithin(creation, ResponseWaitMs).ConfigureAwait(false)
             ? await creation.ConfigureAwait(false)
