@@ -8,8 +8,7 @@ public partial class Controller
 
     /// <summary>The brokers that are eligible for automatic placement. An unregistered broker of Kafka or an older
     /// release is excluded: it may be decommissioned, and would block the topic's deletion.</summary>
-    internal static BrokerSet Candidates(ControllerState s) =>
-        BrokerSet.Of(s.Brokers.Keys).Union(s.Roster?.Placeable ?? []);
+    private static BrokerSet Candidates(ControllerState s) => s.Placeable;
 
     /// <summary>Rejects an assignment that names a broker that has never registered, or only offline brokers for a
     /// partition.</summary>

@@ -171,6 +171,9 @@ public sealed partial record ControllerState : IFingerprinted
     /// </summary>
     public TopicDefaults? Defaults { get; init; }
 
+    /// <summary>The brokers that can get a new topic's replicas, including those that are down.</summary>
+    internal BrokerSet Placeable => BrokerSet.Of(Brokers.Keys).Union(Roster?.Placeable ?? []);
+
     /// <summary>Null until the host has read it. It is kept when this broker stops being the controller.</summary>
     internal Roster? Roster { get; init; }
 

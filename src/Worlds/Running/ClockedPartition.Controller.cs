@@ -190,7 +190,10 @@ internal sealed partial class ClockedPartition
             broker.Seen, request, order.Number, broker.Registrar.State.Epoch, request.ControllerEpoch);
         this[node] = broker with { Seen = seen };
         if (error == ErrorCode.None && request is LeaderAndIsr { Partitions: [var only] })
-            Take(node, new Replicas.LeaderAndIsrReceived(only.State, BrokerSet.Of(only.Replicas), Now));
+            Take(node, new Replicas.LeaderAndIsrReceived(only.State, BrokerSet.Of(only.Replicas), Now)
+            {
+                Adding = only.Adding,
+            });
         Send(node, Control, new Answered(IdOf(node), request.BrokerEpoch, error, []),
             error == ErrorCode.None ? "OK" : "order refused", isRoutine: true);
     }

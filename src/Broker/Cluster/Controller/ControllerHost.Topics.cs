@@ -53,7 +53,7 @@ public sealed partial class ControllerHost
         var topic = state.Topics.GetValueOrDefault(result.Topic);
         if (replicas == -1)
             replicas = topic?.Assignment?.Partitions is [var placed, ..] ? placed.Length
-                : ReplicaCounts.Factor(_settings.DefaultReplicationFactor, Controller.Candidates(state).Count);
+                : ReplicaCounts.Factor(_settings.DefaultReplicationFactor, state.Placeable.Count);
         return new()
         {
             Name = result.Topic,
