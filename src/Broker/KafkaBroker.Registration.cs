@@ -45,6 +45,7 @@ public sealed partial class KafkaBroker
                 Quotas = _quotas,
                 Disks = WatchDisks(),
                 FolderStates = FolderStates,
+                ControllerTrouble = ControllerTrouble,
             };
         _session.Add(_registrar.Listener);
         _cluster.Configs.Changed += _partitions.FollowSettings;

@@ -85,6 +85,9 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     /// <inheritdoc cref="KafkaServer.InterceptLogin"/>
     internal LoginInterceptor? InterceptLogin { get; init; }
 
+    /// <summary>Returns why the controller role of the same node isn't healthy, or null.</summary>
+    internal Func<string?> ControllerTrouble { get; set; } = () => null;
+
     internal StorageLimits Storage { get; init; } = new();
 
     /// <summary>Which folders are full or offline. The settings must not name the offline ones.</summary>

@@ -53,7 +53,9 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
                     .RefuseKRaftAsync(_starting.Token));
             if (!node.IsBroker) return;
         }
-        (Broker = newBroker(settings)).LockLogDir();
+        Broker = newBroker(settings);
+        Broker.ControllerTrouble = () => Controller?.Server.Monitored.WhyNotHealthy;
+        Broker.LockLogDir();
     }
 
     /// <summary>Completes when the broker serves clients. On a controller-only node, completes when there is a

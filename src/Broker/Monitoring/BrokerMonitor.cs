@@ -31,6 +31,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     internal Storage.FolderStates? FolderStates { get; init; }
 
+    internal Func<string?>? ControllerTrouble { get; init; }
+
     internal AclWatch? Acls { get; init; }
 
     internal AuthorizationWatch? Authorization { get; init; }
@@ -58,7 +60,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     public string? WhyNotHealthy => Disks?.Trouble ?? FolderStates?.Trouble
         ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
         ?? partitions.Statistics.RefusedReplicas.Trouble ?? partitions.Statistics.RejectedLeaderships.Trouble
-        ?? Authorization?.Mismatch ?? partitions.SetAsideTrouble;
+        ?? Authorization?.Mismatch ?? partitions.SetAsideTrouble ?? ControllerTrouble?.Invoke();
 
     /// <inheritdoc/>
     public Task PingAsync() =>
