@@ -11,6 +11,8 @@ public sealed partial class HostedPartition
     /// </summary>
     private bool _owesFetch;
 
+    private bool _lacksRoomToSetAside;
+
     internal bool IsDiskFull => Worker.Folder.IsFull;
 
     /// <summary>Sends the fetch that this follower has held back.</summary>
@@ -20,6 +22,27 @@ public sealed partial class HostedPartition
         _owesFetch = false;
         Take(new SettingsChanged(State.Settings));
     });
+
+    /// <summary>Passes on the leader's end of an epoch. If that would set aside more than fits on the disk, the replica
+    /// gets an error instead, so it keeps its log and asks again.</summary>
+    [Rule("REPL-TRUNC-7")]
+    internal void TakeIfRoom(EpochEndAnswered answer)
+    {
+        if (core.EffectsOf(answer).OfType<SetAside>().FirstOrDefault() is not { From: var from })
+        {
+            Take(answer);
+            return;
+        }
+        var aside = Worker.Folder.SetAside;
+        OnDisk(log => aside.MissingBytes(log, from), missing =>
+        {
+            if (missing > 0 && !_lacksRoomToSetAside)
+                host.LogError($"{id}: the leader lacks committed records from offset {from} on. This replica follows "
+                    + $"it once it can keep a copy of them, so free {missing} more bytes on its disk");
+            _lacksRoomToSetAside = missing > 0;
+            Take(missing > 0 ? answer with { Error = ReplicaError.StorageError } : answer);
+        });
+    }
 
     private void HoldFetch()
     {

@@ -247,8 +247,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         var (partition, epoch, asked) = query;
         if (partition.IsParked) partition.WhenReady(() => Apply(query, end));
         else if (!partition.IsDeleted)
-            partition.OnDisk(log => log.BatchStartAt(end.EndOffset), offset => partition.Take(
-                new EpochEndAnswered(epoch, asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset))));
+            partition.OnDisk(log => log.BatchStartAt(end.EndOffset), offset => partition.TakeIfRoom(
+                new(epoch, asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset))));
     }
 
     private async Task FetchAsync(KafkaConnection connection)

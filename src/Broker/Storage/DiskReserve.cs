@@ -41,7 +41,10 @@ internal sealed class DiskReserve
 
     /// <summary>The reserve's size in bytes, or 0 while the directory doesn't exist. On a first start, the directory is
     /// created after this object.</summary>
-    private long Size => _disk.Space is var (total, _) ? Math.Min(MaxBytes, total / SmallDiskDivisor) : 0;
+    private long Size => _disk.Space is var (total, _) ? SizeOn(total) : 0;
+
+    /// <summary>Returns the reserve's size on a disk of so many bytes.</summary>
+    public static long SizeOn(long total) => Math.Min(MaxBytes, total / SmallDiskDivisor);
 
     /// <summary>Deletes the reserve file if the disk is full, unless another running broker has locked the
     /// directory.</summary>

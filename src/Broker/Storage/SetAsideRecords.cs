@@ -33,10 +33,19 @@ internal sealed class SetAsideRecords(IDisk disk)
         ? Path.GetExtension(path[..^Suffix.Length]).TrimStart('.') + Segment.LogSuffix
         : null;
 
+    /// <summary>Returns how many more bytes must be free before <see cref="Add"/>. The other logs keep some room.
+    /// </summary>
+    public long MissingBytes(PartitionLog log, long from)
+    {
+        if (WatchedDisk.Beneath(FilePool.Beneath(disk)).Space is not var (total, usable)) return 0;
+        var copied = SegmentsFrom(log, from).Sum(segment => (long)segment.Size - StartIn(segment, from));
+        return Math.Max(0, copied + DiskReserve.SizeOn(total) - usable);
+    }
+
     /// <summary>Copies a log's records from an offset on, and returns the paths once the files are on disk.</summary>
     public List<string> Add(PartitionId partition, PartitionLog log, long from)
     {
-        List<string> names = [.. log.Segments.Where(segment => segment.NextOffset > from && segment.Size > 0)
+        List<string> names = [.. SegmentsFrom(log, from)
             .Select(segment => Copy(partition, segment, from, log.Settings.Compacts ? MaybeSuperseded : ""))];
         disk.FlushFolder("");
         ImmutableInterlocked.Update(ref _names, all => all.AddRange(names));
@@ -51,12 +60,18 @@ internal sealed class SetAsideRecords(IDisk disk)
         return [.. names[Suffix]];
     }
 
+    private static IEnumerable<Segment> SegmentsFrom(PartitionLog log, long from) =>
+        log.Segments.Where(segment => segment.NextOffset > from && segment.Size > 0);
+
+    private static int StartIn(Segment segment, long from) =>
+        from > segment.BaseOffset ? segment.Find(from).Position : 0;
+
     private string Copy(PartitionId partition, Segment segment, long from, string kind)
     {
         var first = Math.Max(from, segment.BaseOffset);
         var name = LogFiles.NameAside(partition, $"{kind}.{first.ToString(CultureInfo.InvariantCulture)}{Suffix}");
         var unfinished = Path.ChangeExtension(name, Unfinished);
-        Write(unfinished, segment, segment.Find(first).Position);
+        Write(unfinished, segment, StartIn(segment, from));
         disk.Rename(unfinished, name);
         return name;
     }

@@ -11,6 +11,9 @@ public sealed class Core<TState, TInput, TEffect>(
 {
     public TState State { get; private set; } = initial;
 
+    /// <summary>Returns the effects that an input would have, without processing it.</summary>
+    internal ImmutableArray<TEffect> EffectsOf(TInput input) => take(State, input).Effects;
+
     /// <summary>Processes one input, and returns the new state and the effects. The caller must carry out the effects,
     /// such as messages and writes, in order.</summary>
     public Step<TState, TEffect> Take(TInput input)

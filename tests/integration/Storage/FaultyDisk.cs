@@ -35,6 +35,11 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     /// <summary>Runs before a file is opened, read, written, flushed or deleted, with that verb and path.</summary>
     public Action<string, string> BeforeUse { get; init; } = (_, _) => { };
 
+    /// <summary>The disk's size and free bytes, or null if it doesn't tell.</summary>
+    public (long Total, long Usable)? Space { get; set; }
+
+    (long Total, long Usable)? IDisk.Space => Space;
+
     public string Root => disk.Root;
 
     public bool Exists(string path) => disk.Exists(path);

@@ -2,6 +2,7 @@ using Reference.Broker.Storage;
 using Reference.Clients.Kafka;
 using Reference.Integration.Configuration;
 using Reference.Integration.Ensemble;
+using Reference.Integration.ZooKeeper.Client;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -122,7 +123,13 @@ public sealed class OldDiskTests : ConfiguredCluster
             command.Replace("HOST:PORT", $"127.0.0.1:{PortOf(1)}").Split(' '));
         Assert.Equal(0, ran.ExitCode);
 
+        FaultyDisk second = null!;
+        DiskOf = (_, disk) => second = new(disk) { Space = (1 << 20, DiskReserve.SizeOn(1 << 20)) };
         await Start(2);
+        await Until(() => Task.FromResult(_warnings.Any(line => line.Contains("more bytes on its disk"))));
+        Assert.Empty(Directory.GetFiles(Folder.At("2"), "*.set-*"));
+        Assert.True(SegmentOf(2).Length > SegmentOf(1).Length);
+        second.Space = null;
         await Write(await LeaderWithIsrOf(2), 10, 11);
 
         var file = Assert.Single(Directory.GetFiles(Folder.At("2"), "*.set-aside"));
@@ -135,6 +142,38 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.Contains(file, WhyNotHealthy(2));
         File.Delete(file);
         Assert.Null(WhyNotHealthy(2));
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-11")]
+    public async Task After_the_znodes_are_copied_to_a_new_ensemble_a_restarted_broker_leads_alone()
+    {
+        var first = await StartAll(1, 2);
+        await Create(first, "t", [1, 2]);
+        await Write(first, 0, 10);
+        await StopAll(2, 1);
+        List<(string Path, Coordination.Blob Data)> znodes = [("", default)];
+        await using (var old = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}"))
+        {
+            for (var i = 0; i < znodes.Count; i++)
+                foreach (var name in await old.Client.GetChildrenAsync(i == 0 ? "/" : znodes[i].Path))
+                {
+                    var path = $"{znodes[i].Path}/{name}";
+                    if (path != "/zookeeper" && await old.Client.GetDataAsync(path) is { Stat.EphemeralOwner: 0 } znode)
+                        znodes.Add((path, znode.Data));
+                }
+        }
+        await RestartEnsemble(() => Directory.Delete(Folder.At("ensemble"), recursive: true));
+        await using (var fresh = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}"))
+        {
+            foreach (var (path, data) in znodes.Skip(1)) await fresh.Client.CreateAsync(path, data);
+        }
+
+        await Start(1);
+        await Write(await LeaderWithIsrOf(1), 10, 11);
+        await Stop(1);
+        await Start(1);
+
+        await Write(await LeaderWithIsrOf(1), 11, 12);
     }
 
     private async Task<KafkaConnection> StartAll(params int[] ids)
