@@ -8,7 +8,7 @@ namespace Reference.Broker.Storage;
 [Rule("CTRL-REBOOT-5")]
 internal sealed class FlushMark(IDisk disk)
 {
-    private const string Name = ".all-flushed";
+    public const string Name = ".all-flushed";
 
     public bool IsSet { get; private set; } = disk.Exists(Name);
 

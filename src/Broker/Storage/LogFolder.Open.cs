@@ -62,7 +62,7 @@ public sealed partial class LogFolder
     internal static void TakeFromKafka(FolderSurvey found)
     {
         var disk = found.Disk;
-        string[] notes = [BootIdFile, OffsetCheckpoint.LogStartCopy, LogJournal.Name, LogLedger.Name];
+        string[] notes = [BootIdFile, OffsetCheckpoint.LogStartCopy, LogJournal.Name, LogLedger.Name, FlushMark.Name];
         foreach (var name in found.IsBackFromKafka ? notes : [])
         {
             disk.Delete(name);

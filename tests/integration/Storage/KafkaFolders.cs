@@ -130,6 +130,22 @@ public sealed class KafkaFolders : LogOnDisk
         Assert.Equal(isClean, await AssertHas([1]));
     }
 
+    [Fact, Trait("Rule", "CTRL-REBOOT-5")]
+    public async Task A_folder_on_which_Kafka_has_run_does_not_count_as_flushed()
+    {
+        PutSegment(0, Records(0));
+        await OpenFolder().CloseAsync();
+        Put(FlushMark.Name, "");
+        File.SetLastWriteTimeUtc(FullPath("log-ledger"), DateTime.UtcNow.AddHours(-1));
+        Put("cleaner-offset-checkpoint", "");
+        Disk.Delete(".kafka_cleanshutdown");
+
+        var folder = OpenFolder();
+
+        Assert.False(folder.FlushMark.IsSet);
+        await folder.CloseAsync();
+    }
+
     [Fact, Trait("Rule", "LOG-DIR-8")]
     public void One_start_names_every_damaged_file()
     {
