@@ -386,12 +386,13 @@ public sealed record BrokerSettings
     internal BrokerSettings FittedTo(int brokers)
     {
         var factor = Factor(DefaultReplicationFactor ?? Unset, brokers);
+        // Whoever asks for several copies expects more brokers.
+        var expected = MinInsyncReplicas > 1 ? SafeFactor : Math.Max(brokers, factor);
         return this with
         {
             DefaultReplicationFactor = factor,
             MinInsyncReplicas = MinInSync(MinInsyncReplicas ?? Unset, factor),
-            // Whoever asks for more replicas than there are brokers expects more brokers.
-            OffsetsTopicReplicationFactor = Factor(OffsetsTopicReplicationFactor ?? Unset, Math.Max(brokers, factor)),
+            OffsetsTopicReplicationFactor = Factor(OffsetsTopicReplicationFactor ?? Unset, expected),
         };
     }
 

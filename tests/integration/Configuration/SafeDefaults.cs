@@ -65,6 +65,15 @@ public sealed class SafeDefaults : ConfiguredCluster
         Assert.Equal(1, await ReplicasOf(broker, InternalTopics.TransactionState));
     }
 
+    [Theory, Trait("Rule", "CTRL-TOPIC-12")]
+    [InlineData($"{MinInSync}=1", "1"), InlineData($"{MinInSync}=2", "3"), InlineData($"{Factor}=2", "2")]
+    public async Task A_file_that_asks_for_copies_keeps_the_offsets_from_a_single_replica(string line, string replicas)
+    {
+        var broker = await Start(1, line);
+
+        Assert.Equal(replicas, await ValueOf(broker, Broker, "1", "offsets.topic.replication.factor"));
+    }
+
     [Fact, Trait("Rule", "REPL-ACK-6")]
     public async Task The_leader_of_three_replicas_acknowledges_nothing_alone()
     {
