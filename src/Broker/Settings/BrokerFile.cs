@@ -27,6 +27,7 @@ internal static class BrokerFile
         settings = ReadFolders(p, settings);
         var node = NodeKeys.Read(p, settings);
         if (settings.LogDir is "") settings = settings with { LogDir = RequireFolder(p, node) };
+        if (node is { MetadataDir: "" }) node = node with { MetadataDir = settings.LogDir };
         settings = node is null ? EnsembleLinkKeys.Read(p, settings) : NodeKeys.Link(p, settings, node);
 
         // An upgrade must not stop a broker that has data, so it only gets a warning.
@@ -91,11 +92,16 @@ internal static class BrokerFile
         return settings with { LogDir = folders[0], OtherLogDirs = [.. folders.Skip(1)] };
     }
 
-    /// <summary>Kafka's default folder is in <c>/tmp</c>, which many systems empty when they start.</summary>
-    private static string RequireFolder(Properties p, NodeSettings? node) =>
-        node is { IsBroker: false, MetadataDir: not "" } ? node.MetadataDir
-        : p.Find("log.dir") ?? p.Required("log.dirs", "add a line such as log.dirs=/var/lib/kafka/data. Kafka's "
-            + "default, /tmp/kafka-logs, may not survive a restart of the machine, so move any data from there");
+    /// <summary>Kafka's default folder is in <c>/tmp</c>, which many systems empty when they start. A file
+    /// that relies on it is refused, and <c>preflight</c> goes on to check the data there.</summary>
+    private static string RequireFolder(Properties p, NodeSettings? node)
+    {
+        const string OfKafka = "/tmp/kafka-logs";
+        if (node is { IsBroker: false, MetadataDir: not "" }) return node.MetadataDir;
+        var folder = p.Find("log.dir") ?? p.Required("log.dirs", "add a line such as log.dirs=/var/lib/kafka/data. "
+            + $"Kafka's default, {OfKafka}, may not survive a restart of the machine, so move any data from there");
+        return folder is "" ? OfKafka : folder;
+    }
 
     private static string ReadEnsemble(Properties p)
     {

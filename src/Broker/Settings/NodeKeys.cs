@@ -64,7 +64,7 @@ internal static class NodeKeys
             Voters = Voter.ParseAll(p.List(Voters, "")),
             BootstrapServers = [.. p.List(BootstrapServers, "").Select(Voter.AddressIn).OfType<(string, int)>()],
             ControllersKey = p.Find(Voters) is null ? BootstrapServers : Voters,
-            MetadataDir = p.Folder(MetadataDir) ?? settings.LogDir,
+            MetadataDir = p.Folder(MetadataDir) ?? "",
             SilenceMs = TimeOf(p, Silence),
         };
         CheckControllers(p, node, settings.BrokerId);
