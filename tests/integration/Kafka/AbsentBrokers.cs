@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json.Nodes;
 using System.Net;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
@@ -144,10 +146,11 @@ public sealed class AbsentBrokers : ConfiguredCluster
     {
         await StartWithTopic();
         await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
-        var registration = (await session.Client.GetDataAsync("/brokers/ids/2")).Data;
+        var registration = JsonNode.Parse((await session.Client.GetDataAsync("/brokers/ids/2")).Data.Memory.Span)!;
+        registration.AsObject().Remove("cleared_for");      // Only a controller writes this.
         await StopSecond();
 
-        await session.Client.CreateAsync("/brokers/ids/2", registration);
+        await session.Client.CreateAsync("/brokers/ids/2", Blob.Of(Encoding.UTF8.GetBytes($"{registration}")));
         await Until(IsLegacy);
         await session.Client.DeleteAsync("/brokers/ids/2");
         await Start(2);
