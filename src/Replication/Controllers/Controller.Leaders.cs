@@ -277,8 +277,8 @@ public partial class Controller
         m.Changes.Aggregate(Done(s), (step, change) => step.Then(s =>
         {
             if (!s.Partitions.TryGetValue(change.Partition, out var view)) return Done(s);
-            var written = (LeaderChoice.NeedsLogs(change.State) ? view : view.WithoutLogs())
-                with { State = change.State, IsWriting = false };
+            var kept = LeaderChoice.NeedsLogs(change.State) ? view : view.WithoutLogs();
+            var written = kept with { State = change.State, IsWriting = false };
             var next = s with { Partitions = s.Partitions.SetItem(change.Partition, written) };
             if (change.State.LeaderEpoch != view.State?.LeaderEpoch) return Done(Announce(next, change.Partition));
 

@@ -184,7 +184,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
 
     private static IEnumerable<Instruction> Nothing(MethodReference called) => Enumerable
         .Repeat(OpCodes.Pop, called.Parameters.Count + (called.HasThis ? 1 : 0))
-        .Concat(called.ReturnType.MetadataType == MetadataType.Void ? []
+        .Concat(called.ReturnType is { MetadataType: MetadataType.Void }
+                or RequiredModifierType { ElementType.MetadataType: MetadataType.Void } ? []
             : called.ReturnType.MetadataType == MetadataType.Int64 ? [OpCodes.Ldc_I4_0, OpCodes.Conv_I8]
             : [called.ReturnType.IsValueType ? OpCodes.Ldc_I4_0 : OpCodes.Ldnull])
         .Select(code => Instruction.Create(code));

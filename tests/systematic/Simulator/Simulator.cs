@@ -39,7 +39,7 @@ public class SimulatorTests
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.PowerLoss, 1)])).Findings);
 
     [Fact, Trait("Tier", "Full")]
-    public void With_default_settings_a_power_failure_loses_records_and_the_theorems_cover_what_follows()
+    public void Without_flushes_a_power_failure_loses_records_and_the_theorems_cover_what_follows()
     {
         var plan = new Plan(1, 1, BrokersFlush: false, [new(2000, 100, FaultKind.PowerLoss, 4)])
         {
