@@ -82,7 +82,7 @@ public sealed partial record BrokerRegistration(
     internal bool Flushes { get; init; }
 
     /// <summary>Whether a power failure may have taken records that the broker has acknowledged.</summary>
-    internal bool MayLackTails => !TailKept && !Flushes;
+    internal bool MayLackTails => !TailKept && !(IsRestart && Flushes);
 
     /// <summary>True if this registration contains no report of possible data loss.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;
