@@ -55,6 +55,10 @@ internal sealed partial class OneReplicaWorld
             Require("REPL-TRUNC-2", "a follower keeps exactly the records that its leader may have",
                 log.End == (isUndefined ? before.Committed : Math.Min(end.EndOffset, old.EndOf(end.Epoch)))
                 && log.Start == Math.Min(old.Start, log.End) && Committed == Math.Min(before.Committed, log.End));
+            var firstCut = Math.Max(log.End, old.Start);
+            Require("REPL-TRUNC-7", "a follower sets records aside just before it cuts committed ones",
+                firstCut < before.Committed ? effects is [SetAside aside, ..] && aside.From <= firstCut
+                    : !effects.Any(effect => effect is SetAside));
             _agrees = isUndefined || log.LastEpoch == end.Epoch;
         }
         else if (input is FetchAnswered { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } fetched)

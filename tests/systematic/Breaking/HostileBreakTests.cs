@@ -28,6 +28,8 @@ public class HostileBreakTests
         {
             "CTRL-REACH" => SpecifiedWorlds.All.Single(w => w.Name == "spec-probes").Unguarded(new(rules, [])),
             _ when rule == "CTRL-LEAD-10" => TimedClusterWorlds.Busy.Make(rules, [], null),
+            _ when rule == "CTRL-LEAD-11" =>
+                SpecifiedWorlds.All.Single(w => w.Name == "spec-disks").Unguarded(new(rules, [])),
             "CTRL-MIX" => SpecifiedWorlds.All.Single(w => w.Name == "spec-mixed").Unguarded(new(rules, [])),
             _ => world.Unguarded(new(rules, [])),
         };
