@@ -16,6 +16,7 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
 {
     private readonly BackgroundTasks _parts = new();
     private readonly CancellationTokenSource _starting = new();
+    private Func<string?> _controllerTrouble = () => null;
 
     public EnsembleTestHooks? Hooks { get; init; }
 
@@ -44,7 +45,7 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
             {
                 var disk = folders(NodeStorage.EnsembleDir(node));
                 Controller = new(settings, cluster, network, disk, clock, logs, Hooks);
-                _parts.Run(Controller.Failed);
+                Watch(Controller);
             }
             // Refuse to run with KRaft controllers, but only until this node has first joined a quorum. Later, a KRaft
             // controller that has taken over a peer's old address must not stop this node.
@@ -54,8 +55,14 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
             if (!node.IsBroker) return;
         }
         Broker = newBroker(settings);
-        Broker.ControllerTrouble = () => Controller?.Server.Monitored.WhyNotHealthy;
+        Broker.ControllerTrouble = _controllerTrouble;
         Broker.LockLogDir();
+    }
+
+    private void Watch(ControllerNode controller)
+    {
+        _parts.Run(controller.Failed);
+        _controllerTrouble = () => controller.Server.Monitored.WhyNotHealthy;
     }
 
     /// <summary>Completes when the broker serves clients. On a controller-only node, completes when there is a

@@ -149,7 +149,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.RequestTable", "ListVersions", "get_IsEnsembleStalling"),
         LeftOut("stalled-reads", "A leader whose requests to the ensemble stall never learns of its successor.",
             "Broker.Cluster.BrokerCluster/", "MoveNext", "get_IsStalling"),
-        LeftOut("unwatched-role", "A node runs on when its controller fails.", "Broker.KafkaNode", "Open", "Run"),
+        LeftOut("unwatched-role", "A node runs on when its controller fails.", "Broker.KafkaNode", "Open", "Watch"),
         new("lost-setting", "A broker overwrites settings that another has changed since it read them.",
             "Reference.Broker.Cluster.ConfigWriter/<PlanAsync>", Getter + nameof(Mistakes.Version)),
         LeftOut("unversioned-marker", "A marker's WriteTxnMarkers request lacks its transaction version.",
