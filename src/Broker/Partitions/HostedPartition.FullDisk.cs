@@ -40,7 +40,8 @@ public sealed partial class HostedPartition
                 host.LogError($"{id}: the leader lacks committed records from offset {from} on. This replica follows "
                     + $"it once it can keep a copy of them, so free {missing} more bytes on its disk");
             _lacksRoomToSetAside = missing > 0;
-            Take(missing > 0 ? answer with { Error = ReplicaError.StorageError } : answer);
+            Take(missing == 0 ? answer
+                : new EpochEndAnswered(answer.LeaderEpoch, answer.Asked, ReplicaError.StorageError, answer.End));
         });
     }
 

@@ -41,6 +41,9 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
     /// <summary>Whether servers can ask for the free space. It runs out only after <see cref="Fill"/>.</summary>
     public bool HasLimitedSpace { get; set; }
 
+    /// <summary>A part of the paths to which <see cref="IsFull"/> applies.</summary>
+    public string FullFolder { get; set; } = "";
+
     /// <summary>The mount on which all writes fail, if there is one.</summary>
     public string? ReadOnlyMount { get; set; }
 
@@ -122,7 +125,8 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
 
     protected override int RoomFor(string path, int bytes)
     {
-        if (!IsFull && !(_limit is not null && SpaceAt(path)?.Usable < bytes)) return bytes;
+        var isFull = IsFull && path.Contains(FullFolder, StringComparison.Ordinal);
+        if (!isFull && !(_limit is not null && SpaceAt(path)?.Usable < bytes)) return bytes;
         Refusals++;
         return scheduler.Random.Next(bytes);
     }

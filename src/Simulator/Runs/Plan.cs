@@ -40,6 +40,10 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal OperatorProcedure? Procedure { get; init; }
 
+    /// <summary>If set, a <see cref="FaultKind.FullDisk"/> hits only this folder, as if it had its own disk.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Folder { get; init; }
+
     /// <summary>The working links of a <see cref="FaultKind.PartialNetwork"/>.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Links { get; init; }

@@ -89,7 +89,8 @@ public class ServerIoPropertiesTests
 
     [Fact, Trait("Rule", "LIMIT-INV-12"), Trait("Tier", "Full")]
     public void Simulate_detects_a_health_check_that_passes_after_the_controller_has_failed() => Assert.StartsWith(
-        "LIMIT-INV-12", FirstFinding(new(1, 1, BrokersFlush: false, [new(0, 20_000, FaultKind.FullDisk, 4)])
+        "LIMIT-INV-12",
+        FirstFinding(new(1, 1, BrokersFlush: true, [new(0, 20_000, FaultKind.FullDisk, 4) { Folder = "zab-metadata" }])
         {
             Bug = "unwatched-role",
             Mix = new(FaultFocus.Ensemble, 0, ZnodeMs: 40, SnapCount: 10, 0) { Nodes = RoleLayout.Combined },

@@ -5,6 +5,7 @@ using Mono.Cecil;
 using Reference.Checking;
 using Reference.Specifications.Catalog;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Worlds;
 
@@ -69,7 +70,7 @@ public static class WhatRunsTests
     [Fact, Trait("Tier", "Full")]
     public static void Random_runs_apply_each_rule_and_cause_each_effect()
     {
-        WorldEntry[] worlds = [.. SpecifiedWorlds.All, .. WorldCatalog.All];
+        WorldEntry[] worlds = [.. SpecifiedWorlds.All, .. WorldCatalog.All, ZooWorlds.RestoredDisk()];
         var due = worlds.SelectMany(world => world.Cores).Intersect(Types).ToDictionary(core => core, PartsOf);
         var rules = due.Keys.Aggregate(Rules.Correct, (all, core) => all.With(Observed(core)));
 
