@@ -253,7 +253,8 @@ internal static class ObeyedKeys
             s => s.OffsetsTopicReplicationFactor ?? SafeFactor,
             (s, n) => s with { OffsetsTopicReplicationFactor = (int)n },
             "The replicas of `__consumer_offsets`. If missing, fewer if the known brokers and "
-            + "`default.replication.factor` are both fewer."),
+            + "`default.replication.factor` are both fewer, "
+            + "unless `min.insync.replicas` is above 1."),
         Number("offsets.topic.segment.bytes", Int(14), s => s.OffsetsTopicSegmentBytes,
             (s, n) => s with { OffsetsTopicSegmentBytes = (int)n }, "The `segment.bytes` of `__consumer_offsets`."),
         Number("offsets.retention.minutes", Long(1, long.MaxValue / Minute), s => s.OffsetsRetentionMs / Minute,

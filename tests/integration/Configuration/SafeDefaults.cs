@@ -46,7 +46,7 @@ public sealed class SafeDefaults : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-12")]
-    public async Task A_known_broker_counts_while_it_is_down()
+    public async Task The_default_replication_factor_counts_a_known_broker_that_is_down()
     {
         var first = await StartThree();
         await Stop(3);

@@ -20,7 +20,7 @@ public class PeerRestoresTests
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-5")]
-    public void A_restored_and_a_stale_server_wait_for_the_third_and_then_all_may_vote()
+    public void A_restored_and_a_stale_voter_elect_no_leader_until_the_third_is_up()
     {
         var ensemble = new ScriptedEnsemble().Start(1, 2, 3).Run();
         var backup = ensemble.DiskOf(1);

@@ -83,7 +83,7 @@ public class LeaderChoiceTests
     [InlineData("0 0 90 0@0", "0 50 60 0@0 1@50", 2)]       // its leader has committed nothing
     [InlineData("0 50 60 0@0 1@50", "0 90 90 0@0", 2)]      // an unclean election has given these up
     [InlineData("40 90 90 0@40", "0 0 100 0@0", 2)]
-    public void A_replica_outside_the_ISR_leads_only_if_it_is_plainly_ahead(string inSync, string other, int leader)
+    public void A_replica_outside_the_ISR_is_elected_only_if_its_log_is_ahead(string inSync, string other, int leader)
     {
         StopAll(minInSync: 1, isr: [A]);
 
