@@ -83,6 +83,8 @@ public partial class Peer
                     .Then(n => Leave(n, "the leader has copied a more recent history, and needs a new epoch")),
             _ => Leave(s, "the follower's history doesn't fit the leader's"),
         };
+        if (step.State.Leading is not null && !MayLead(step.State))
+            step = step.Then(n => Leave(n, "the copied history doesn't have this server as a voter"));
         return step with { State = AbandonWrites(step.State) };
     }
 

@@ -31,6 +31,11 @@ public class PeerCatchUpTests
         Assert.Equal(bySnapshot, run.Delivered.Exists(sent => sent is (_, 1, Snap)));
     }
 
+    [Fact, Trait("Rule", "ZAB-DISC-11")]
+    public void A_leader_that_cuts_the_reconfig_which_added_it_steps_down() => Assert.Null(
+        Reference.Worlds.Catalog.MembershipWorlds.Walk.Unguarded(new(Reference.Checking.Rules.Correct, []))
+            .Simulate(408578588, 20, stepsPerRun: 1000).Found);
+
     [Fact, Trait("Rule", "ZAB-DISC-10")]
     public void A_lagging_leader_requests_the_history_of_the_most_recent_follower()
     {
