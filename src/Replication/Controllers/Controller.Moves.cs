@@ -104,10 +104,10 @@ public partial class Controller
         : HasNoCandidate(state) ? BrokerSet.Of(replicas)
         : state.Isr.Union(state.Elr).Union(state.LastKnown);
 
-    /// <summary>Returns the replicas that a reassignment is adding, and that aren't in the ISR.</summary>
+    /// <summary>Returns the replicas that a reassignment is adding.</summary>
     private static BrokerSet Adding(ControllerState s, PartitionId id, PartitionView view) =>
         s.Topics[id.Topic].Assignment?.Moves.GetValueOrDefault(id.Partition) is { } move
-            ? BrokerSet.Of(view.Replicas.Except(move.Origin)).Except(view.State?.Isr ?? [])
+            ? BrokerSet.Of(view.Replicas.Except(move.Origin))
             : BrokerSet.Empty;
 
     private static Placement PlacementOf(ControllerState s, PartitionId id)

@@ -27,7 +27,7 @@ public sealed partial record PartitionOrder(
     /// <summary>The id of the partition's topic.</summary>
     public TopicUuid TopicId { get; init; }
 
-    /// <summary>The replicas that a reassignment is adding, and that aren't in the ISR.</summary>
+    /// <summary>The replicas that a reassignment is adding.</summary>
     public BrokerSet Adding { get; init; } = BrokerSet.Empty;
 
     /// <summary>Whether the partition is being deleted.</summary>

@@ -135,12 +135,8 @@ public partial class Replica
 
     /// <summary>Ends the leader's attempt to change the ISR, once the outcome is known. The leader adopts the ISR from
     /// the metadata store.</summary>
-    private Step FinishIsrChange(ReplicaState s, PartitionState partition) => Advance(s with
-    {
-        Partition = partition,
-        Adding = s.Adding.Except(partition.Isr),
-        Lead = s.Lead! with { Change = null },
-    }).Then(ClearElrIfDue);
+    private Step FinishIsrChange(ReplicaState s, PartitionState partition) =>
+        Advance(s with { Partition = partition, Lead = s.Lead! with { Change = null } }).Then(ClearElrIfDue);
 
     private static bool LeadsInEpoch(ReplicaState s, LeaderEpoch epoch) =>
         s.Lead is not null && s.Partition!.LeaderEpoch == epoch;

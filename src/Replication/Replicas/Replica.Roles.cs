@@ -27,7 +27,7 @@ public partial class Replica
         {
             Partition = i.State,
             Replicas = i.Replicas,
-            Adding = i.Adding.Except(i.State.Isr),
+            Adding = i.Adding,
             EnteredEpoch = i.State.LeaderEpoch,
             // A replica that has left the ISR copies every committed record before it joins again. One that is listed
             // as restarted has lost nothing that it acknowledged, and its log is compared before it leads.
@@ -89,7 +89,7 @@ public partial class Replica
         {
             Partition = i.State.Version > s.Partition.Version ? i.State : s.Partition,
             Replicas = i.Replicas,
-            Adding = i.Adding.Except(i.State.Isr),
+            Adding = i.Adding,
         };
         if (next.Lead is not { } lead) return new(next, []);
         return Advance(next with { Lead = lead with { Followers = FollowersOf(next, i.NowMs, lead.Followers) } })

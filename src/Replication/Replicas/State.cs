@@ -154,7 +154,7 @@ public sealed partial record ReplicaState(
     /// </summary>
     public bool HasLeftoverEpochs { get; init; }
 
-    /// <summary>The replicas that a reassignment is adding, and that haven't been in the ISR yet.</summary>
+    /// <summary>The replicas that a reassignment is adding.</summary>
     public BrokerSet Adding { get; init; } = BrokerSet.Empty;
 
     /// <summary>The partition's <c>min.insync.replicas</c>, also if no setting gives it.</summary>

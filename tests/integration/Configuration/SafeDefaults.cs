@@ -95,7 +95,7 @@ public sealed class SafeDefaults : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "REPL-ACK-6")]
-    public async Task A_replica_that_a_move_adds_counts_only_once_it_has_been_in_sync()
+    public async Task A_replica_that_a_move_adds_counts_only_once_the_move_has_ended()
     {
         var leader = await StartThree();
         await Create(leader, "t", [1]);
@@ -110,6 +110,7 @@ public sealed class SafeDefaults : ConfiguredCluster
         await Start(2);
         await Start(3);
         await Until(async () => (await Describe(leader, "t")).Partitions[0].Isr.Length == 3);
+        await Until(async () => (await leader.Send(Apis.ListPartitionReassignments, new())).Topics is []);
         await Stop(2);
         await Stop(3);
         await Until(async () => (await Describe(leader, "t")).Partitions[0].Isr is [1]);
