@@ -82,8 +82,12 @@ public sealed partial class ControllerWorld
     {
         var request = _ensemble.Requests.Peek();
         _ensemble = _ensemble.Deny();
-        if (request is Write write && IsDispensable(write))
-            foreach (var note in write.Operations.OfType<RemoveEntry>()) Remove(note.Key);
+        if (request is not Write write || !IsDispensable(write)) return;
+        foreach (var note in write.Operations.OfType<RemoveEntry>())
+        {
+            if (note.Key.Kind == MetadataKind.Topic) _removedByHand = _removedByHand.Add(note.Key.Name);
+            Remove(note.Key);
+        }
     }
 
     /// <summary>An ACL forbids a write that serves an operator's request, but none of the earlier ones.</summary>
