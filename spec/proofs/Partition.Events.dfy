@@ -1,5 +1,5 @@
 // Crashes, writes and the controllers' decisions keep the invariant too, so it holds in every reachable state.
-include "Partition.Replicas.dfy"
+include "Partition.Comparison.dfy"
 
 module PartitionEvents {
   import opened Partition
@@ -7,10 +7,11 @@ module PartitionEvents {
   import opened PartitionInvariant
   import opened PartitionFrames
   import opened PartitionReplicas
+  import opened PartitionComparison
 
   lemma InvariantHolds(x: Cluster)
     requires IsReachable(x)
-    ensures Inv(x)
+    ensures Inv(x) && ReportsOk(x)
   {
     hide Inv, IsReachedIn;
     reveal IsReachable;
@@ -20,7 +21,7 @@ module PartitionEvents {
 
   lemma {:induction false} HoldsAfter(x: Cluster, steps: nat)
     requires IsReachedIn(x, steps)
-    ensures Inv(x)
+    ensures Inv(x) && ReportsOk(x)
     decreases steps
   {
     hide Inv, CanHappen, Then, IsFirst;
@@ -30,49 +31,55 @@ module PartitionEvents {
       var before, e :| IsReachedIn(before, steps - 1) && CanHappen(before, e) && x == Then(before, e);
       HoldsAfter(before, steps - 1);
       EventKeepsInv(before, e);
+      EventKeepsReports(before, e);
     }
   }
 
   // Needs ListsAreNested.
   lemma HoldsAtFirst(x: Cluster)
     requires IsFirst(x)
-    ensures Inv(x)
+    ensures Inv(x) && ReportsOk(x)
   {
     assert x.store.now.electable + {} == x.store.now.electable;
     assert Nodes(x) by { reveal Nodes, IsGenuine, IsCommitted, RoleOk, FollowOk, Keeps; }
     reveal StoreOk, WritesOk, SentOk, Counted, TermsOk, ReceiptsOk, ListsOk, JoinersOk, Complete, IsInSync;
-    reveal IsInherited;
+    reveal IsInherited, ReportsOk;
   }
 
   lemma EventKeepsInv(x: Cluster, e: Event)
-    requires Inv(x) && CanHappen(x, e)
+    requires Inv(x) && ReportsOk(x) && CanHappen(x, e)
     ensures Inv(Then(x, e))
   {
-    hide Inv, Judge, IsDelivered, Acted, After, JudgeController, Put, Decided;
+    hide Inv, Judge, IsDelivered, Acted, After, JudgeController, Put, Decided, Compared, Audited, ResortIn, MayHaveHad;
     match e
     case Acts(b, a, to, value) => ActionKeepsInv(x, Then(x, e), b, a, to, value);
-    case Restarts(_, _, _) | Loses(_, _) => Crashes(x, e);
+    case Restarts(_, _, _) | LosesPower(_, _) => Crashes(x, e);
+    case Loses(_, _, _) => LosesRecords(x, e);
+    case Reports(_) => Notes(x, x.resorts, Then(x, e).audit);
     case Lands(w) => LeaderWrites(x, w);
     case Decides(known, d) =>
-      var y := x.(resorts := x.resorts + ResortIn(known, d));
-      NotesResorts(x, y.resorts);
-      if d.Write? { ControllerWrites(y, e); } else if d.Readmit? { Readmits(y, e); } else { Sends(y, e); }
+      var z := Compares(x, known, d);
+      var y := z.(resorts := x.resorts + ResortIn(z, known, d), audit := Audited(x, known, d));
+      Notes(z, y.resorts, y.audit);
+      assert ResortIn(y, known, d) <= y.resorts by { reveal ResortIn; }
+      if d.Write? { ControllerWrites(y, known, d); } else if d.Readmit? { Readmits(y, known, d); }
+      else { Sends(y, known, d); }
   }
 
-  lemma NotesResorts(x: Cluster, resorts: Resorts)
+  lemma Notes(x: Cluster, resorts: Resorts, audit: Audit)
     requires Inv(x) && x.resorts <= resorts
-    ensures Inv(x.(resorts := resorts))
+    ensures Inv(x.(resorts := resorts, audit := audit))
   {
-    var y := x.(resorts := resorts);
+    var y := x.(resorts := resorts, audit := audit);
     forall b ensures NodeOk(y, b, y.At(b)) { var n := NodeFacts(x, b); }
     reveal ListsOk, Nodes;
   }
 
   lemma Crashes(x: Cluster, e: Event)
-    requires Inv(x) && CanHappen(x, e) && (e.Restarts? || e.Loses?)
+    requires Inv(x) && CanHappen(x, e) && (e.Restarts? || e.LosesPower?)
     ensures Inv(Then(x, e))
   {
-    hide Judge, IsDelivered, Acted;
+    hide Judge, IsDelivered, Acted, Decided, Compared, Audited, ResortIn, MayHaveHad, JudgeController;
     var n := NodeFacts(x, e.b);
     var next := Then(x, e).At(e.b);
     StaysGenuine(x.terms, x.terms, n.log, next.log, n.reached, n.reached);
@@ -81,29 +88,51 @@ module PartitionEvents {
     LocalStep(x, e.b, next);
   }
 
-  // Needs SuspectHasLeft.
-  lemma Readmits(x: Cluster, e: Event)
-    requires Inv(x) && CanHappen(x, e) && e.Decides? && e.d.Readmit? && ResortIn(e.known, e.d) <= x.resorts
-    ensures Inv(Decided(x, e.known, e.d))
+  lemma LosesRecords(x: Cluster, e: Event)
+    requires Inv(x) && CanHappen(x, e) && e.Loses?
+    ensures Inv(Then(x, e))
   {
-    hide Judge, IsDelivered, Acted, After;
-    var b := e.d.broker;
+    hide Judge, IsDelivered, Acted, Decided, Compared, Audited, ResortIn, JudgeController;
+    var n := NodeFacts(x, e.b);
+    var next := Then(x, e).At(e.b);
+    if k :| k in x.terms && k <= n.reached && e.log <= x.terms[k].log {
+      var t := TermFacts(x.terms, k);
+      StaysGenuine(x.terms, x.terms, t.log, e.log, k, n.reached);
+    } else {
+      StaysGenuine(x.terms, x.terms, n.log, [], n.reached, n.reached);
+    }
+    assert IsCommitted(x.terms, e.log, e.disk.hw, n.reached) by {
+      reveal IsCommitted;
+      if k :| k in x.terms && k <= n.reached && e.log[..e.disk.hw] <= x.terms[k].committed {
+        assert Agree(e.log, x.terms[k].committed, e.disk.hw);
+      }
+    }
+    assert NodeOk(x, e.b, next) by { reveal RoleOk, FollowOk, Keeps; }
+    LocalStep(x, e.b, next);
+    Notes(x.With(e.b, next), x.resorts, Then(x, e).audit);
+  }
+
+  lemma Readmits(x: Cluster, known: Stored, d: Decision)
+    requires Inv(x) && known in x.store.ever && d.Readmit? && ResortIn(x, known, d) <= x.resorts
+    requires x.At(d.broker).isSuspect && known.epoch > x.At(d.broker).reached
+    ensures Inv(Decided(x, known, d))
+  {
+    var b := d.broker;
     var n := NodeFacts(x, b);
-    StoredFacts(x.store, e.known, x.copies);
-    var next := Decided(x, e.known, e.d).At(b);
-    assert Rejoined(x.store, x.terms, x.receipts, x.resorts, b, e.known.epoch) by { reveal ListsOk; }
+    StoredFacts(x.store, known, x.copies);
+    var next := Decided(x, known, d).At(b);
+    assert Rejoined(x.store, x.terms, x.receipts, x.resorts, b, known.epoch) by { reveal ListsOk; }
     assert NodeOk(x, b, next) by { reveal RoleOk, FollowOk, Keeps; }
     LocalStep(x, b, next);
   }
 
   // Needs SendsOnlyStored, DismissesOnlyFormer.
-  lemma Sends(x: Cluster, e: Event)
-    requires Inv(x) && CanHappen(x, e) && e.Decides? && (e.d.Command? || e.d.Dismiss?)
-    ensures Inv(Decided(x, e.known, e.d))
+  lemma Sends(x: Cluster, known: Stored, d: Decision)
+    requires Inv(x) && known in x.store.ever && JudgeController(known, d) == Allowed && (d.Command? || d.Dismiss?)
+    ensures Inv(Decided(x, known, d))
   {
-    hide Judge, IsDelivered, Acted, After;
-    var y := Decided(x, e.known, e.d);
-    StoredFacts(x.store, e.known, x.copies);
+    var y := Decided(x, known, d);
+    StoredFacts(x.store, known, x.copies);
     forall b ensures NodeOk(y, b, y.At(b)) { var n := NodeFacts(x, b); }
     reveal SentOk, Nodes;
   }
@@ -117,24 +146,30 @@ module PartitionEvents {
   }
 
   // Needs ReplacesKnownVersion, BeginsAnEpoch, AddsNobody, ControllerKeepsEnough.
-  lemma ControllerWrites(x: Cluster, e: Event)
-    requires Inv(x) && CanHappen(x, e) && e.Decides? && e.d.Write? && ResortIn(e.known, e.d) <= x.resorts
-    ensures Inv(Decided(x, e.known, e.d))
+  lemma ControllerWrites(x: Cluster, known: Stored, d: Decision)
+    requires Inv(x) && known in x.store.ever && JudgeController(known, d) == Allowed && d.Write?
+    requires Matches(d.version, x.store) && d.minInSync >= x.copies && |d.next.replicas| >= x.copies
+    requires ResortIn(x, known, d) <= x.resorts
+    ensures Inv(Decided(x, known, d))
   {
-    hide Judge, IsDelivered, Acted, After;
-    StoredFacts(x.store, e.known, x.copies);
-    var leaving := if AcceptsLoss(e.known, e.d) then e.known.electable else e.d.suspects;
-    StoreStep(x, Decided(x, e.known, e.d).store, e.d.next, leaving);
+    hide IsCompared, Newcomers;
+    StoredFacts(x.store, known, x.copies);
+    NowIsLast(x);
+    var leaving := if AcceptsLoss(known, d) then known.electable else d.suspects;
+    StoreStep(x, Decided(x, known, d).store, d.next, leaving);
   }
 
-  // The next state is a leader's write, or begins an epoch without adding anybody but the last resort.
+  // The next state is a leader's write, or begins an epoch. Then it adds only a log that has matched a witness's, or
+  // the last resort.
   ghost predicate Succeeds(x: Cluster, s: Store, k: Stored) {
     var now := x.store.now;
     && s.now == k.(version := now.version + 1) && s.ever == x.store.ever + {s.now}
     && s.last == x.store.last[k.epoch := s.now] && k.electable <= k.replicas && |k.replicas| >= x.copies
-    && (|| (k == now.(electable := k.electable) && IsrWrite(now.version, k) in x.writes)
+    && (|| (k == now.(electable := k.electable, restarted := k.restarted) && IsrWrite(now.version, k) in x.writes)
         || (&& k.epoch == now.epoch + 1 && (k.leader < 0 || k.leader in k.electable)
-            && (k.electable <= now.electable || (k.electable == {k.leader} && (k.leader, k.epoch) in x.resorts))))
+            && forall b | b in k.electable ::
+                 || b in now.electable || (b, k.epoch) in x.resorts
+                 || HasMatched(x.store, x.terms, x.receipts, b, now.epoch)))
   }
 
   lemma StoreStep(x: Cluster, s: Store, k: Stored, suspects: set<int>)
@@ -162,17 +197,6 @@ module PartitionEvents {
     reveal Counted;
     var kept := if |k.electable| >= copies then k.electable else was.now.electable + was.dropped;
     SubsetIsSmaller(kept, k.electable + s.dropped);
-  }
-
-  lemma NowIsLast(x: Cluster)
-    requires Shared(x)
-    ensures var now := x.store.now;
-      && now in x.store.ever && now.epoch in x.store.last && x.store.last[now.epoch] == now
-      && (forall e | e in x.store.last :: e <= now.epoch) && (forall e | e in x.terms :: e in x.store.last)
-      && (forall k | k in x.store.ever :: k.epoch <= now.epoch)
-      && forall w | w in x.writes :: 0 <= w.version <= now.version
-  {
-    reveal StoreOk, ListsOk, WritesOk;
   }
 
   lemma StaysOneLine(x: Cluster, s: Store, k: Stored)

@@ -62,12 +62,11 @@ module PartitionFrames {
     && y.copies == x.copies && y.store == x.store && y.commands == x.commands && y.dismissals == x.dismissals
     && y.resorts == x.resorts
     && (y.nodes == x.nodes || y.nodes == x.nodes[b := next]) && n.reached <= e && x.requests <= y.requests
-    && (y.receipts == x.receipts || y.receipts == x.receipts + {Receipt(b, e, next.log)})
+    && (y.receipts == x.receipts || y.receipts == x.receipts + {Receipt(b, e, Take(next.log, next.r.flushed))})
     && (forall w | w in y.writes :: w in x.writes || Leads(x.store, b, w.next.epoch))
     && (|| y.terms == x.terms
         || (&& Leads(x.store, b, e) && e in y.terms && y.terms == x.terms[e := y.terms[e]]
-            && if e in x.terms then Extends(x.terms[e], y.terms[e], e)
-               else Receipt(b, e, y.terms[e].base) in y.receipts))
+            && (e in x.terms ==> Extends(x.terms[e], y.terms[e], e))))
   }
 
   lemma WorkGrows(x: Cluster, y: Cluster, b: int)
@@ -78,17 +77,18 @@ module PartitionFrames {
   }
 
   lemma StillKeeps(terms: Terms, next: Terms, receipts: set<Receipt>, more: set<Receipt>, b: int, n: Node, m: Node)
-    requires Grows(terms, next) && Keeps(terms, receipts, b, n.log, n.isSuspect, n.since, n.reached)
-    requires n.log <= m.log && n.reached <= m.reached
-    requires forall v | v in more && v.broker == b :: v in receipts || v == Receipt(b, m.reached, m.log)
-    ensures Keeps(next, more, b, m.log, n.isSuspect, n.since, m.reached)
+    requires Grows(terms, next) && Keeps(terms, receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.reached)
+    requires n.log <= m.log && n.r.flushed <= m.r.flushed && n.reached <= m.reached
+    requires forall v | v in more && v.broker == b && v !in receipts ::
+               v.epoch == m.reached && (n.isSuspect || (v.log <= m.log && |v.log| <= m.r.flushed))
+    ensures Keeps(next, more, b, m.log, m.r.flushed, n.isSuspect, n.since, m.reached)
   {
     reveal Keeps;
     forall e, p | !n.isSuspect && e >= n.since && Acked(more, b, e, p) && LeadersHave(next, e, m.reached, p)
-      ensures p <= m.log
+      ensures p <= m.log && |p| <= m.r.flushed
     {
       assert LeadersHave(terms, e, n.reached, p) by { reveal Grows; }
-      assert p <= m.log || Acked(receipts, b, e, p);
+      assert (p <= m.log && |p| <= m.r.flushed) || Acked(receipts, b, e, p);
     }
   }
 
@@ -120,7 +120,7 @@ module PartitionFrames {
   // What a leader can still commit only shrinks.
   lemma CouldCommit(x: Cluster, y: Cluster, b: int, e: int, p: Log)
     requires Complete(x.store.last, x.terms, x.receipts, x.nodes) && IsWorkOf(x, y, b) && e in x.store.last
-    requires MayCommit(x.store.last[e].electable, y.receipts, y.nodes, e, p)
+    requires x.store.last[e].leader >= 0 && MayCommit(x.store.last[e].electable, y.receipts, y.nodes, e, p)
     ensures IsInherited(x.terms, e, p)
   {
     assert MayCommit(x.store.last[e].electable, x.receipts, x.nodes, e, p) by { reveal MayCommit; }
@@ -131,7 +131,8 @@ module PartitionFrames {
     requires Shared(x) && IsWorkOf(x, y, b) && (y.terms == x.terms || y.At(b).reached in x.terms)
     ensures Complete(y.store.last, y.terms, y.receipts, y.nodes)
   {
-    forall e, p | e in y.store.last && MayCommit(y.store.last[e].electable, y.receipts, y.nodes, e, p)
+    forall e, p | e in y.store.last && y.store.last[e].leader >= 0
+                  && MayCommit(y.store.last[e].electable, y.receipts, y.nodes, e, p)
       ensures IsInherited(y.terms, e, p)
     {
       CouldCommit(x, y, b, e, p);
@@ -206,8 +207,6 @@ module PartitionFrames {
       reveal IsInSync;
     }
     assert Counted(x.store, y.terms, x.copies) by { reveal Counted; }
-    var e := y.At(b).reached;
-    assert e in y.terms && e !in x.terms ==> Joined(y.terms, y.receipts, b, e) by { reveal Joined; }
     assert ListsOk(x.store, y.terms, y.receipts, x.resorts) by { reveal ListsOk; }
     reveal JoinersOk;
   }
@@ -215,7 +214,8 @@ module PartitionFrames {
   // A step that adds to the history, and in which the broker's log at most grows.
   lemma HistoryStep(x: Cluster, y: Cluster, b: int, n: Node)
     requires Inv(x) && IsWorkOf(x, y, b) && y.writes == x.writes && n == y.At(b)
-    requires x.At(b).log <= n.log && x.At(b).since == n.since && x.At(b).isSuspect == n.isSuspect
+    requires x.At(b).log <= n.log && x.At(b).r.flushed == n.r.flushed
+    requires x.At(b).since == n.since && x.At(b).isSuspect == n.isSuspect
     requires CommitsSafely(x, y, n.reached)
     requires ReceiptsOk(x.terms, y.receipts, y.requests) || ReceiptsOk(y.terms, y.receipts, y.requests)
     requires y.terms == x.terms || TermOk(y.terms, n.reached, y.terms[n.reached])

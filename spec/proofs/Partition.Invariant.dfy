@@ -9,6 +9,18 @@ module PartitionInvariant {
 
   ghost predicate Inv(x: Cluster) { Shared(x) && Nodes(x) }
 
+  // While the partition has no leader, a log stays as it was reported, unless its broker loses it.
+  opaque ghost predicate ReportsOk(x: Cluster) {
+    var now := x.store.now;
+    && (now.leader < 0 ==> now.epoch !in x.terms)
+    && forall k | k in x.audit.reports :: ReportOk(now, k.1, x.audit.reports[k], x.At(k.0))
+  }
+
+  ghost predicate ReportOk(now: Stored, e: int, log: Log, n: Node) {
+    && 0 <= e <= n.reached
+    && (e == now.epoch && now.leader < 0 && !n.isSuspect ==> n.log == log && n.r.flushed == |log|)
+  }
+
   ghost predicate Shared(x: Cluster) {
     && StoreOk(x.store, x.copies) && WritesOk(x.store, x.writes, x.copies) && SentOk(x.store, x.commands, x.dismissals)
     && Counted(x.store, x.terms, x.copies) && TermsOk(x.terms) && ReceiptsOk(x.terms, x.receipts, x.requests)
@@ -24,7 +36,7 @@ module PartitionInvariant {
     && RoleOk(x.store, x.terms, b, n)
     && (n.r.role == Leading ==> LeadOk(x.store, x.writes, x.requests, n.r.epoch, n.r.lead))
     && FollowOk(x.terms, n)
-    && Keeps(x.terms, x.receipts, b, n.log, n.isSuspect, n.since, n.reached)
+    && Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.reached)
     && Rejoined(x.store, x.terms, x.receipts, x.resorts, b, n.since)
   }
 
@@ -47,7 +59,8 @@ module PartitionInvariant {
     forall w | w in writes ::
       && 0 <= w.version <= s.now.version
       && (w.version == s.now.version ==>
-            && w.next == s.now.(electable := w.next.electable) && w.next.electable <= s.now.replicas
+            && w.next == s.now.(electable := w.next.electable, restarted := w.next.restarted)
+            && w.next.electable <= s.now.replicas
             && (s.now.electable <= w.next.electable || |w.next.electable| >= copies))
   }
 
@@ -95,29 +108,25 @@ module PartitionInvariant {
          || exists v | v in receipts :: v.broker == q.broker && v.epoch == q.epoch && |v.log| == q.span.end
   }
 
-  ghost predicate Acked(receipts: set<Receipt>, b: int, e: int, p: Log) {
-    exists v | v in receipts :: v.broker == b && v.epoch == e && p <= v.log
-  }
-
-  opaque ghost predicate Joined(terms: Terms, receipts: set<Receipt>, b: int, e: int) {
-    e in terms && Acked(receipts, b, e, terms[e].base)
-  }
-
   opaque ghost predicate IsInSync(terms: Terms, receipts: set<Receipt>, b: int, e: int) {
     e !in terms || terms[e].committed == [] || Acked(receipts, b, e, terms[e].committed)
   }
 
-  // An electable replica has acknowledged the commits of its epoch. It has joined then, as a leader does when it
-  // begins, or was electable before, or is the last resort.
+  // An electable replica has acknowledged the commits of its epoch. It has joined then, or was electable before, or
+  // has matched a witness's log, or is the last resort.
   opaque ghost predicate ListsOk(s: Store, terms: Terms, receipts: set<Receipt>, resorts: Resorts) {
-    && (forall e | e in terms :: e in s.last && Joined(terms, receipts, s.last[e].leader, e))
+    && (forall e | e in terms :: e in s.last && (s.last[e].leader < 0 ==> terms[e].committed == []))
     && (forall k {:trigger k in s.ever} | k in s.ever && k.epoch in s.last && k.epoch !in terms ::
           k == s.last[k.epoch] && (k.leader < 0 || k.leader in k.electable))
     && (forall e, b {:trigger IsInSync(terms, receipts, b, e)} | IsElectable(s, b, e) ::
           IsInSync(terms, receipts, b, e))
     && forall e, b {:trigger Joined(terms, receipts, b, e)} | IsElectable(s, b, e) && !Joined(terms, receipts, b, e) ::
-         && (e == 0 || IsElectable(s, b, e - 1) || (b, e) in resorts)
+         && (e == 0 || IsElectable(s, b, e - 1) || HasMatched(s, terms, receipts, b, e - 1) || (b, e) in resorts)
          && forall k | k in s.ever && k.epoch == e :: b in k.electable
+  }
+
+  ghost predicate HasMatched(s: Store, terms: Terms, receipts: set<Receipt>, b: int, e: int) {
+    e in s.last && s.last[e].leader < 0 && Joined(terms, receipts, b, e)
   }
 
   ghost predicate IsElectable(s: Store, b: int, e: int) { e in s.last && b in s.last[e].electable }
@@ -146,15 +155,17 @@ module PartitionInvariant {
 
   opaque ghost predicate Complete(last: map<int, Stored>, terms: Terms, receipts: set<Receipt>, nodes: map<int, Node>) {
     forall e, p {:trigger IsInherited(terms, e, p)}
-      | e in last && MayCommit(last[e].electable, receipts, nodes, e, p) :: IsInherited(terms, e, p)
+      | e in last && last[e].leader >= 0 && MayCommit(last[e].electable, receipts, nodes, e, p) ::
+      IsInherited(terms, e, p)
   }
 
   opaque ghost predicate Keeps(
-    terms: Terms, receipts: set<Receipt>, b: int, log: Log, isSuspect: bool, since: int, reached: int)
+    terms: Terms, receipts: set<Receipt>, b: int, log: Log, flushed: int, isSuspect: bool, since: int, reached: int)
   {
     && (forall v | v in receipts && v.broker == b :: v.epoch <= reached)
     && forall e, p {:trigger Acked(receipts, b, e, p)} ::
-         !isSuspect && e >= since && Acked(receipts, b, e, p) && LeadersHave(terms, e, reached, p) ==> p <= log
+         !isSuspect && e >= since && Acked(receipts, b, e, p) && LeadersHave(terms, e, reached, p)
+         ==> p <= log && |p| <= flushed
   }
 
   ghost predicate Rejoined(s: Store, terms: Terms, receipts: set<Receipt>, resorts: Resorts, b: int, since: int) {
@@ -162,7 +173,7 @@ module PartitionInvariant {
   }
 
   ghost predicate Sane(b: int, n: Node) {
-    && n.r.me == b && 0 <= n.r.start <= n.r.hw <= n.r.end == |n.log|
+    && n.r.me == b && 0 <= n.r.start <= n.r.hw <= n.r.end == |n.log| && 0 <= n.r.flushed <= n.r.end
     && n.r.epoch <= n.reached <= Max(n.floor, n.r.epoch) && n.since <= n.floor && -1 <= n.reached
     && (n.r.role != Offline ==> n.r.epoch == n.reached >= 0 && n.floor <= n.reached && !n.isSuspect)
   }
@@ -175,7 +186,7 @@ module PartitionInvariant {
     && (Leads(s, b, n.reached) && !n.isSuspect && n.floor <= n.reached ==> OwnsTerm(terms, n))
   }
 
-  ghost predicate Leads(s: Store, b: int, e: int) { e in s.last && s.last[e].leader == b }
+  ghost predicate Leads(s: Store, b: int, e: int) { e in s.last && s.last[e].leader == b >= 0 }
 
   ghost predicate OwnsTerm(terms: Terms, n: Node) {
     && n.r.epoch == n.reached && n.reached in terms
@@ -240,6 +251,17 @@ module PartitionInvariant {
     reveal StoreOk;
   }
 
+  lemma NowIsLast(x: Cluster)
+    requires Shared(x)
+    ensures var now := x.store.now;
+      && now in x.store.ever && now.epoch in x.store.last && x.store.last[now.epoch] == now
+      && (forall e | e in x.store.last :: e <= now.epoch) && (forall e | e in x.terms :: e in x.store.last)
+      && (forall k | k in x.store.ever :: k.epoch <= now.epoch)
+      && forall w | w in x.writes :: 0 <= w.version <= now.version
+  {
+    reveal StoreOk, ListsOk, WritesOk;
+  }
+
   lemma LeaderFacts(x: Cluster, b: int) returns (n: Node, t: Term)
     requires Inv(x) && x.At(b).r.role == Leading
     ensures n == x.At(b) && NodeOk(x, b, n) && Leads(x.store, b, n.reached) && OwnsTerm(x.terms, n)
@@ -273,7 +295,7 @@ module PartitionInvariant {
     ensures LeadersHave(x.terms, e, upTo, p)
   {
     if p != [] {
-      assert e in x.store.last by { reveal ListsOk; }
+      assert e in x.store.last && x.store.last[e].leader >= 0 by { reveal ListsOk; }
       forall b | b in x.store.last[e].electable ensures Acked(x.receipts, b, e, p) { ElectableHasAcked(x, b, e, p); }
       assert MayCommit(x.store.last[e].electable, x.receipts, x.nodes, e, p) by { reveal MayCommit; }
       assert IsInherited(x.terms, e, p) by { reveal Complete; }
@@ -333,15 +355,20 @@ module PartitionInvariant {
     requires 0 <= e <= later && IsElectable(x.store, b, later) && !x.At(b).isSuspect && x.At(b).since <= later
     requires !IsUntried(x, b, later) && later <= upTo && x.At(b).reached <= upTo
     requires LeadersHave(x.terms, e, upTo, p) && (IsElectable(x.store, b, e) ==> Acked(x.receipts, b, e, p))
-    ensures p <= x.At(b).log
+    requires e in x.store.last && x.store.last[e].leader >= 0
+    ensures p <= x.At(b).log && |p| <= x.At(b).r.flushed
     decreases later
   {
     var n := NodeFacts(x, b);
     if later == e || Joined(x.terms, x.receipts, b, later) {
       assert Acked(x.receipts, b, later, p) by { reveal Joined; }
       reveal Keeps;
+    } else if HasMatched(x.store, x.terms, x.receipts, b, later - 1) {
+      assert (b, later) !in x.resorts by { reveal IsUntried; }
+      assert Acked(x.receipts, b, later - 1, p) by { reveal Joined; }
+      reveal Keeps;
     } else {
-      assert (b, later) !in x.resorts && !IsUntried(x, b, later - 1) by { reveal ListsOk, IsUntried; }
+      assert (b, later) !in x.resorts && !IsUntried(x, b, later - 1) by { reveal IsUntried; }
       assert IsElectable(x.store, b, later - 1) by { reveal ListsOk; }
       ElectableHas(x, b, later - 1, e, upTo, p);
     }

@@ -19,13 +19,14 @@ module PartitionReplicas {
     hide *;
     match a
     case Stop | CompareAgain | Trim(_) | Show(_) | ReportEnd(_) => Rests(x, y, b, a, to, value);
+    case Flush(_) => Flushes(x, y, b, a, to, value);
     case Obey(_) => Obeys(x, y, b, a, to, value);
     case Delete(_) => Deletes(x, y, b, a, to, value);
     case Become(_) => Becomes(x, y, b, a, to, value);
     case Append(_, _, _) => Appends(x, y, b, a, to, value);
     case Note(_, _, _, _) => Notes(x, y, b, a, to, value);
     case Commit(_, _) => Commits(x, y, b, a, to, value);
-    case Propose(_, _, _, _) => Proposes(x, y, b, a, to, value);
+    case Propose(_, _, _, _, _) => Proposes(x, y, b, a, to, value);
     case Learn(_) => Learns(x, y, b, a, to, value);
     case Answer(_) => Answers(x, y, b, a, to, value);
     case Respond(_) => Responds(x, y, b, a, to, value);
@@ -42,6 +43,15 @@ module PartitionReplicas {
   {
     var n := NodeFacts(x, b);
     assert NodeOk(x, b, y.At(b)) by { reveal RoleOk, FollowOk; }
+    LocalStep(x, b, y.At(b));
+  }
+
+  lemma Flushes(x: Cluster, y: Cluster, b: int, a: Action, to: int, value: int)
+    requires Step(x, y, b, a, to, value) && a.Flush?
+    ensures Inv(y)
+  {
+    var n := NodeFacts(x, b);
+    assert NodeOk(x, b, y.At(b)) by { reveal RoleOk, FollowOk, Keeps; }
     LocalStep(x, b, y.At(b));
   }
 
@@ -113,7 +123,8 @@ module PartitionReplicas {
   {
     StoredFacts(x.store, k, x.copies);
     assert IsElectable(x.store, b, k.epoch) by { reveal ListsOk; }
-    forall e, p | e in y.store.last && MayCommit(y.store.last[e].electable, y.receipts, y.nodes, e, p)
+    forall e, p | e in y.store.last && y.store.last[e].leader >= 0
+                  && MayCommit(y.store.last[e].electable, y.receipts, y.nodes, e, p)
       ensures IsInherited(y.terms, e, p)
     {
       CouldCommit(x, y, b, e, p);
@@ -176,7 +187,7 @@ module PartitionReplicas {
     LocalStep(x, b, y.At(b));
   }
 
-  // Needs ElectableHaveIt, ProposedHaveIt, EnoughHaveIt.
+  // Needs ElectableHaveIt, ProposedHaveIt, EnoughHaveIt, LeaderHasFlushed.
   lemma Commits(x: Cluster, y: Cluster, b: int, a: Action, to: int, value: int)
     requires Step(x, y, b, a, to, value) && a.Commit?
     ensures Inv(y)
@@ -198,17 +209,18 @@ module PartitionReplicas {
   }
 
   lemma AllHaveAcked(x: Cluster, b: int, p: Log)
-    requires Inv(x) && EmptyLogsFit(x) && p <= x.At(b).log
+    requires Inv(x) && EmptyLogsFit(x) && p <= x.At(b).log && |p| <= x.At(b).r.flushed
     requires var r := x.At(b).r;
       r.role == Leading && r.hw < |p| && AllHave(r, r.lead.known.electable, |p|) && AllHave(r, r.lead.proposed, |p|)
-    ensures var e := x.At(b).reached;
-      forall c | Counts(x, c, e) :: Acked(x.receipts + {Receipt(b, e, x.At(b).log)}, c, e, p)
+    ensures var e, flushed := x.At(b).reached, Take(x.At(b).log, x.At(b).r.flushed);
+      forall c | Counts(x, c, e) :: Acked(x.receipts + {Receipt(b, e, flushed)}, c, e, p)
   {
     var n, t := LeaderFacts(x, b);
-    var e, more := n.reached, x.receipts + {Receipt(b, n.reached, n.log)};
+    var own := Receipt(b, n.reached, Take(n.log, n.r.flushed));
+    var e, more := n.reached, x.receipts + {own};
     forall c | Counts(x, c, e) ensures Acked(more, c, e, p) {
       reveal LeadOk, WritesOk;
-      if c == b { assert Receipt(b, e, n.log) in more; } else { FetchVouches(x, Request(c, e, SpanOf(n.r, c)), p); }
+      if c == b { assert own in more; } else { FetchVouches(x, Request(c, e, SpanOf(n.r, c)), p); }
     }
   }
 
@@ -224,7 +236,7 @@ module PartitionReplicas {
     forall c | c in a.electable && c !in known.electable
       ensures Joined(x.terms, x.receipts, c, e) && IsInSync(x.terms, x.receipts, c, e)
     {
-      assert c in a.electable - known.electable;
+      assert c in (a.electable - known.electable) + (a.electable - a.restarted - Trusted(known));
       JoinerIsReady(x, b, c);
     }
     assert a.electable <= known.replicas + (a.electable - known.electable);
@@ -318,19 +330,19 @@ module PartitionReplicas {
   }
 
   // A follower may drop whatever its leader lacks.
-  lemma FollowerKeeps(x: Cluster, b: int, n: Node, log: Log)
-    requires Shared(x) && EmptyLogsFit(x)
-    requires Keeps(x.terms, x.receipts, b, n.log, n.isSuspect, n.since, n.reached) && n.reached in x.terms
+  lemma FollowerKeeps(x: Cluster, b: int, n: Node, log: Log, flushed: int)
+    requires Shared(x) && EmptyLogsFit(x) && Min(n.r.flushed, |log|) <= flushed
+    requires Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.reached) && n.reached in x.terms
     requires var led := x.terms[n.reached].log;
       || n.log <= log
       || (log <= led && |n.log| <= |log|)
       || (log < n.log && !Agree(n.log, led, |log| + 1))
-    ensures Keeps(x.terms, x.receipts, b, log, n.isSuspect, n.since, n.reached)
+    ensures Keeps(x.terms, x.receipts, b, log, flushed, n.isSuspect, n.since, n.reached)
   {
     var t := TermFacts(x.terms, n.reached);
     reveal Keeps;
     forall e, p | !n.isSuspect && e >= n.since && Acked(x.receipts, b, e, p) && LeadersHave(x.terms, e, n.reached, p)
-      ensures p <= log
+      ensures p <= log && |p| <= flushed
     {
       var v :| v in x.receipts && v.broker == b && v.epoch == e && p <= v.log;
       if e == n.reached { LeaderHasAcked(x, v); }
@@ -347,7 +359,7 @@ module PartitionReplicas {
     var next, m := y.At(b), a.answer;
     assert m.epoch in x.terms && AnswerOk(x.terms[m.epoch], m, n.log) by { reveal FollowOk; }
     DiffersAt(x.terms, m, n.log, a.offset);
-    FollowerKeeps(x, b, n, next.log);
+    FollowerKeeps(x, b, n, next.log, next.r.flushed);
     StaysGenuine(x.terms, x.terms, n.log, next.log, n.reached, n.reached);
     StaysCommitted(x.terms, x.terms, n.log, n.r.hw, n.reached, next.log, next.r.hw, n.reached);
     assert NodeOk(x, b, next) by { reveal RoleOk, FollowOk; }
@@ -389,12 +401,13 @@ module PartitionReplicas {
     EpochsRise(terms, t.log, m.epoch, 0, m.offset - 1);
   }
 
-  // Needs AsksFromItsEnd.
+  // Needs AsksFromItsEnd, FollowerHasFlushed.
   lemma Fetches(x: Cluster, y: Cluster, b: int, a: Action, to: int, value: int)
     requires Step(x, y, b, a, to, value) && a.Fetch?
     ensures Inv(y)
   {
     var n := NodeFacts(x, b);
+    assert Take(n.log, n.r.flushed) == n.log;
     assert ReceiptsOk(x.terms, y.receipts, y.requests) by {
       reveal ReceiptsOk, FollowOk;
       assert Receipt(b, a.epoch, n.log) in y.receipts || y.receipts == x.receipts;
@@ -412,7 +425,7 @@ module PartitionReplicas {
     assert e in x.terms && ResponseOk(x.terms, x.terms[e].log, m, n) by { reveal FollowOk; }
     var t := TermFacts(x.terms, e);
     assert next.log <= t.log && |next.log| == next.r.end;
-    FollowerKeeps(x, b, n, next.log);
+    FollowerKeeps(x, b, n, next.log, next.r.flushed);
     StaysGenuine(x.terms, x.terms, t.log, next.log, e, e);
     if next.r.hw <= Max(m.hw, m.start) {
       StaysCommitted(x.terms, x.terms, t.log, Max(m.hw, m.start), e, next.log, next.r.hw, e);

@@ -1,12 +1,15 @@
 // What holds in every reachable state of Partition.System.dfy, with any number of brokers, epochs, records and crashes.
 // `x.terms[e].committed` are the records that the leader of epoch `e` has committed, even after it was deposed.
-// "The last resort" includes unclean elections.
+// "The last resort" includes unclean elections, and that of an old disk which no intact witness has outvoted. A power
+// failure needs none, even if it hits all replicas. Partition.OldDisk.dfy shows that one harmed disk needs none either.
 include "Partition.Events.dfy"
 
 module PartitionTheorems {
   import opened Partition
   import opened PartitionSystem
   import opened PartitionInvariant
+  import opened PartitionFrames
+  import opened PartitionComparison
   import opened PartitionEvents
 
   // A leader that lacks committed records has come by the last resort, or follows one that lacked them. So such an
@@ -27,11 +30,11 @@ module PartitionTheorems {
   }
 
   // Each replica in the stored ISR or ELR has every committed record, unless it has lost records and is still barred,
-  // or is the last resort and has yet to lead.
+  // or is untried. It has them on its disk.
   lemma ElectableReplicasHaveAllCommitted(x: Cluster, b: int, e: int, p: Log)
     requires IsReachable(x) && Stands(x, e, p)
     requires b in x.store.now.electable && !x.At(b).isSuspect && !IsUntried(x, b, x.store.now.epoch)
-    ensures p <= x.At(b).log
+    ensures p <= x.At(b).log && |p| <= x.At(b).r.flushed
   {
     InvariantHolds(x);
     NowIsLast(x);
@@ -40,6 +43,7 @@ module PartitionTheorems {
     LaterLeadersHaveCommitted(x, e, now, p);
     assert e >= 0 && n.reached <= now by { reveal StoreOk, RoleOk; }
     if p != [] {
+      assert x.store.last[e].leader >= 0 by { reveal ListsOk; }
       if IsElectable(x.store, b, e) { ElectableHasAcked(x, b, e, p); }
       ElectableHas(x, b, now, e, now, p);
     }
@@ -77,8 +81,12 @@ module PartitionTheorems {
     requires IsReachable(x) && CanHappen(x, event) && e in x.terms
     ensures e in Then(x, event).terms && x.terms[e].committed <= Then(x, event).terms[e].committed
   {
-    hide After, IsDelivered, JudgeController, Put, NodeOk;
+    hide After, IsDelivered, JudgeController, Put, NodeOk, Compared, Audited, ResortIn;
     InvariantHolds(x);
+    if event.Decides? {
+      var y := Compares(x, event.known, event.d);
+      reveal Grows;
+    }
     if event.Acts? && event.a.Commit? { var n, t := LeaderFacts(x, event.b); }
   }
 
@@ -108,14 +116,14 @@ module PartitionTheorems {
   }
 
   // The replicas whose loss of records isn't made good: by their return, or by others that fill ISR and ELR again.
-  function Losses(x: Cluster): set<int> {
-    x.store.dropped + set b | b in x.store.now.electable && x.At(b).isSuspect
+  ghost function Losses(x: Cluster): set<int> {
+    x.store.dropped + set b | b in x.store.now.electable && (x.At(b).isSuspect || IsUntried(x, b, x.store.now.epoch))
   }
 
   // While they are fewer than min.insync.replicas, an intact replica is electable, so the last resort isn't needed.
   lemma AnIntactReplicaIsElectable(x: Cluster, e: int) returns (b: int)
     requires IsReachable(x) && e in x.terms && x.terms[e].committed != [] && |Losses(x)| < x.copies
-    ensures b in x.store.now.electable && !x.At(b).isSuspect
+    ensures b in x.store.now.electable && !x.At(b).isSuspect && !IsUntried(x, b, x.store.now.epoch)
   {
     InvariantHolds(x);
     reveal Counted;

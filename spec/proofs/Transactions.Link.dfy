@@ -7,6 +7,7 @@ module TransactionsLink {
   import opened Partition
   import opened PartitionSystem
   import opened PartitionInvariant
+  import opened PartitionComparison
   import opened PartitionEvents
   import opened PartitionTheorems
   import R = ReplicatedLog
@@ -186,14 +187,31 @@ module TransactionsLink {
     requires IsReachable(x) && CanHappen(x, e) && IsViewOf(l, x) && !(e.Acts? && (e.a.Append? || e.a.Commit?))
     ensures IsViewOf(l, Then(x, e))
   {
-    hide After, IsDelivered, JudgeController, Put, Inv, Shared, NodeOk;
+    hide After, IsDelivered, JudgeController, Put, Inv, Shared, NodeOk, Compared, Audited, ResortIn, MayHaveHad;
     var y := Then(x, e);
+    if e.Decides? { AComparison(x, e.known, e.d); }
     if e.Acts? && e.a.Answer? { ALeaderOwnsItsTerm(x, e.b); }
     if e.Acts? && e.a.Obey? { EachLogIsHeld(x, e.b); }
     assert forall k | k in x.terms ::
       k in y.terms && y.terms[k].log == x.terms[k].log && y.terms[k].committed == x.terms[k].committed;
     assert forall k | k in y.terms && k !in x.terms :: IsHeld(x, y.terms[k].log) && y.terms[k].committed == [];
     assert forall log :: IsHeld(x, log) <==> IsHeld(y, log);
+  }
+
+  lemma AComparison(x: Cluster, known: Stored, d: Decision)
+    requires IsReachable(x) && CanHappen(x, Decides(known, d))
+    ensures var terms := Compared(x, known, d).terms;
+      && (forall k | k in x.terms :: k in terms && terms[k] == x.terms[k])
+      && forall k | k in terms && k !in x.terms :: IsHeld(x, terms[k].log) && terms[k].committed == []
+  {
+    hide CanHappen, Compared, Witnesses, NodeOk, IsHeld;
+    InvariantHolds(x);
+    var y := Compares(x, known, d);
+    if w :| w in IntactWitnesses(x, known, d) && y == Vouched(x, known.epoch, x.At(w).log) {
+      WritesOnLatest(x, known, d);
+      EachLogIsHeld(x, w);
+      reveal ReportsOk;
+    }
   }
 
   lemma ALeaderOwnsItsTerm(x: Cluster, b: int)

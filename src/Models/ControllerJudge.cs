@@ -1,3 +1,4 @@
+using System.Numerics;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using static Reference.Models.Compiled.Partition.Decision;
@@ -26,7 +27,8 @@ internal static class ControllerJudge
     /// <summary>Checks the decision to let a broker host a partition again after the broker has reported lost
     /// records.</summary>
     public static Refusal? OfReadmission(PartitionState known, BrokerSet replicas, BrokerId broker) =>
-        About("the partition", M.__default.JudgeController(ViewOf(known, replicas), create_Readmit(broker.Value)));
+        About("the partition",
+            M.__default.JudgeController(ViewOf(known, replicas), create_Readmit(broker.Value, hasLost: true)));
 
     /// <summary>Checks that each partition state that has changed in the controller's cache matches what the controller
     /// has just read from ZooKeeper or written to it.</summary>
@@ -104,7 +106,7 @@ internal static class ControllerJudge
             // If the leader is an Apache Kafka broker, we guarantee only what min.insync.replicas=1 does (CTRL-MIX-4).
             var minInSync = Controller.IsKafka(s, next.Leader) ? 1 : core.MinInsyncReplicas(s, id);
             return Judge(s, id, create_Write(version, Placed(id, next), Set([.. suspects]),
-                    minInSync, isAsked || core.AllowsUnclean(s, id.Topic) || Outruns(s.Partitions[id], next.Leader)))
+                    LogsOf(s.Partitions[id]), minInSync, isAsked || core.AllowsUnclean(s, id.Topic)))
                 ?? OfNote(id, next with { Version = version + 1 });
         }
 
@@ -113,11 +115,14 @@ internal static class ControllerJudge
             noted[id].LastOrDefault().State is { } believed ? OfBelief(id, written, believed) : null;
     }
 
-    /// <summary>Returns whether a replica has reported more records, or later ones, than a restarted candidate. The
-    /// model knows no reports, so it counts the election of such a replica as a last resort (CTRL-LEAD-12).</summary>
-    private static bool Outruns(PartitionView view, BrokerId leader) =>
-        view.Extents.GetValueOrDefault(leader) is { } log && view.State!.Restarted.Any(other =>
-            view.Extents.GetValueOrDefault(other) is { } old && (log.End > old.End || log.LastEpoch > old.LastEpoch));
+    private static Dafny.IMap<BigInteger, M._IExtent> LogsOf(PartitionView view)
+    {
+        Dafny.IMap<BigInteger, M._IExtent> logs = Dafny.Map<BigInteger, M._IExtent>.Empty;
+        foreach (var (broker, log) in view.Extents)
+            logs = Dafny.Map<BigInteger, M._IExtent>.Update(logs, broker.Value, M.Extent.create(
+                ViewOf(log.Epochs), log.Start, log.End, log.IsIncomplete || view.State!.LastKnown.Contains(broker)));
+        return logs;
+    }
 
     /// <summary>Returns whether the controller only writes an ISR change that the partition's leader has requested
     /// (AlterPartition). The model treats such a write as the leader's own.</summary>
@@ -144,13 +149,15 @@ internal static class ControllerJudge
     private static bool MayHaveLost(RegisteredBroker broker, PartitionId id) =>
         broker.Registration.MayLackTails || broker.Registration.Lost.Contains(id);
 
-    /// <summary>Checks that the controller may clear a broker's report of lost records. If it hasn't read a partition's
-    /// state yet, the check assumes that all replicas are in the ISR.</summary>
+    /// <summary>Checks that the controller may clear a broker's report of a restart or a loss. If it hasn't read a
+    /// partition's state yet, the check assumes that all replicas are in the ISR.</summary>
     private static Refusal? OfClearing(ControllerState s, RegisteredBroker broker) => First(
         from id in s.Partitions.Keys
-        where MayHaveLost(broker, id)
+        let hasLost = MayHaveLost(broker, id)
+        where hasLost || broker.Registration.IsRestart
         let all = BrokerSet.Of(s.Partitions[id].Replicas)
-        select s.Partitions[id].IsLoaded || s.Topics[id.Topic].Deleting ? Judge(s, id, create_Readmit(broker.Id.Value))
+        select s.Partitions[id].IsLoaded || s.Topics[id.Topic].Deleting
+            ? Judge(s, id, create_Readmit(broker.Id.Value, hasLost))
             : OfReadmission(new(BrokerId.None, LeaderEpoch.None, all, [], 0, 0), all, broker.Id));
 
     /// <summary>Checks the new LeaderAndIsr and StopReplica requests for a broker. The model treats the controller's

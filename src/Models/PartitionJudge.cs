@@ -27,6 +27,7 @@ internal static class PartitionJudge
         var replica = ViewOf(core.Me, was, isLost: was.IsIncomplete && now.Lead is null);
         Refusal? refusal = null;
 
+        FlushIfFree();
         if (step.Ignored is null) Take(Received(was, input, now), "its input");
         foreach (var effect in step.Effects) Take(Done(was, input, effect), effect);
         if (now.Phase == ReplicaPhase.Fetching && !replica.dtor_role.is_Fetching)
@@ -50,6 +51,14 @@ internal static class PartitionJudge
             if (M.__default.Judge(replica, action) is { is_Allowed: false } guard)
                 refusal = Guards.Describe(guard) with { What = $"{what}" };
             replica = M.__default.After(replica, action);
+            FlushIfFree();
+        }
+
+        // An empty log needs no flush, nor does one whose settings ask for none.
+        void FlushIfFree()
+        {
+            if (replica.dtor_flushed < replica.dtor_end && (!Flushes(now) || replica.dtor_start == replica.dtor_end))
+                replica = M.__default.After(replica, create_Flush(replica.dtor_end));
         }
     }
 
@@ -61,6 +70,7 @@ internal static class PartitionJudge
                 && newer.Version > i.State.Version => create_Obey(ViewOf(newer, i.Replicas)),
             LeaderAndIsrReceived i => create_Obey(ViewOf(i.State, i.Replicas)),
             StopReplicaReceived => create_Stop(),
+            Flushed i => create_Flush(i.Offset),
             FetchReceived i => create_Note(i.Replica.Value, i.LeaderEpoch.Value, Span(i.LogStart, i.Offset),
                 i.BrokerEpoch != BrokerEpoch.Unknown && i.BrokerEpoch == i.Registered),
             IsrWritten i when s.Partition is { } newer && newer.Version >= i.Version =>
@@ -94,8 +104,8 @@ internal static class PartitionJudge
     {
         Append { Batch: var b } => create_Append(b.Epoch.Value, b.BaseOffset, b.LastOffset + 1),
         HighWatermarkAdvanced e => create_Commit(e.Offset, MinInSync(s, input)),
-        WriteIsr e =>
-            create_Propose(e.LeaderEpoch.Value, e.ExpectedVersion, Set(e.Isr.Union(e.Elr)), MinInSync(s, input)),
+        WriteIsr e => create_Propose(
+            e.LeaderEpoch.Value, e.ExpectedVersion, Set(e.Isr.Union(e.Elr)), Set(e.Restarted), MinInSync(s, input)),
         AnswerFetch { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } e => create_Respond(M.Response
             .create(e.LeaderEpoch.Value, e.From, e.Error == ReplicaError.None, e.UpTo, e.HighWatermark, e.LogStart)),
         AnswerProduce { Error: ReplicaError.None } e => create_Show(PromisedEnd(s, input, e)),

@@ -33,8 +33,7 @@ internal static class ReplicaDutyJudge
 
     private static bool Follows(ReplicaState s) => s.Phase is ReplicaPhase.Truncating or ReplicaPhase.Fetching;
 
-    private static long StoredEnd(ReplicaState s) =>
-        s.Settings.Acknowledges == AcknowledgementPoint.Flushed ? s.Log.Flushed : s.Log.End;
+    private static long StoredEnd(ReplicaState s) => ReplicaView.Flushes(s) ? s.Log.Flushed : s.Log.End;
 
     private static M.FollowerStep AsFollower(BrokerId me, ReplicaState was, ReplicaInput input, Step step)
     {

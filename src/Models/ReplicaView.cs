@@ -23,8 +23,7 @@ internal static class ReplicaView
     /// (REPL-DISK-1).</summary>
     public static M._IReplica ViewOf(BrokerId me, ReplicaState s, bool isLost)
     {
-        var (log, epochs) = (isLost ? ReplicaLog.Empty : s.Log, M.Epochs.create_NoEpoch());
-        foreach (var (epoch, start) in log.Epochs.Entries) epochs = M.Epochs.create_Epoch(epoch.Value, start, epochs);
+        var log = isLost ? ReplicaLog.Empty : s.Log;
         var role = s.Phase switch
         {
             ReplicaPhase.Offline => M.Role.create_Offline(),
@@ -35,8 +34,17 @@ internal static class ReplicaView
         var lead = s.Lead is not { } l ? NoLead : M.Lead.create(
             ViewOf(s.Partition!, s.Replicas), Set(l.Change?.Isr.Union(l.Change.Elr) ?? []), l.EpochStart,
             SpansOf(l.Followers));
-        return M.Replica.create(
-            me.Value, s.EnteredEpoch.Value, role, lead, epochs, log.Start, isLost ? 0 : s.HighWatermark, log.End);
+        return M.Replica.create(me.Value, s.EnteredEpoch.Value, role, lead, ViewOf(log.Epochs), log.Start,
+            isLost ? 0 : s.HighWatermark, Flushes(s) ? log.Flushed : log.End, log.End);
+    }
+
+    public static bool Flushes(ReplicaState s) => s.Settings.Acknowledges == AcknowledgementPoint.Flushed;
+
+    public static M._IEpochs ViewOf(LeaderEpochs log)
+    {
+        var epochs = M.Epochs.create_NoEpoch();
+        foreach (var (epoch, start) in log.Entries) epochs = M.Epochs.create_Epoch(epoch.Value, start, epochs);
+        return epochs;
     }
 
     /// <summary>Returns the replica's new state as its disk has it: with the log that this step's writes produce and,
@@ -69,8 +77,10 @@ internal static class ReplicaView
 
     public static M._ISpan Span(long start, long end) => M.Span.create(Math.Max(0, start), end);
 
+    /// <summary>The model trusts a leader, even one that is to be compared again (CTRL-LEAD-13).</summary>
     public static M._IStored ViewOf(PartitionState s, BrokerSet replicas) =>
-        M.Stored.create(s.Version, s.LeaderEpoch.Value, s.Leader.Value, Set(s.Isr.Union(s.Elr)), Set(replicas));
+        M.Stored.create(s.Version, s.LeaderEpoch.Value, s.Leader.Value, Set(s.Isr.Union(s.Elr)),
+            Set(s.Leader == BrokerId.None ? s.Restarted : s.Restarted.Intersection(s.Elr)), Set(replicas));
 
     public static Dafny.ISet<BigInteger> Set(BrokerSet brokers)
     {

@@ -96,11 +96,10 @@ public sealed partial class ControllerWorld
 
     private void CheckFirstState(Partition p, PartitionState first)
     {
-        var best = p.Replicas.Where(IsLive)
-            .GroupBy(r => (IsStopping(r), MayLack: ReportsLoss(HeardBroker(r)))).MinBy(alike => alike.Key);
-        Require("CTRL-LEAD-2", "the first ISR has all the fittest replicas, but at most one that may lack records",
-            best is not null && first.Leader == best.First()
-            && first.Isr.Equals(BrokerSet.Of(best.Take(best.Key.MayLack ? 1 : int.MaxValue))));
+        var best = p.Replicas.Where(IsLive).GroupBy(IsStopping).MinBy(alike => alike.Key);
+        Require("CTRL-LEAD-2", "the first ISR has all the fittest replicas, and no replica reports a loss",
+            best is not null && first.Leader == best.First() && first.Isr.Equals(BrokerSet.Of(best))
+            && !p.Replicas.Any(r => ReportsLoss(HeardBroker(r))));
         Require("CTRL-ELR-2", "all replicas of a new partition are eligible, unless it can commit without them",
             first.Isr.Count >= MinInSync(p) ? first.Elr.IsEmpty : p.Replicas.All(Candidates(first).Contains));
     }

@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Partition.dfy has the SHA-256 AAE950F3CE5D96272DE71C7B4BDBA17440B642E44FE5D8907E7C41B835D85E31
+// Partition.dfy has the SHA-256 16ECAD4239954F99D4350E42564E61435BE6EF64BB895822C68D263E5DB48EEB
 namespace Reference.Models.Compiled.Partition {
 
   internal partial class __default {
@@ -16,6 +16,9 @@ namespace Reference.Models.Compiled.Partition {
         {
           bool disjunctiveMatch0 = false;
           if (_source0.is_Stop) {
+            disjunctiveMatch0 = true;
+          }
+          if (_source0.is_Flush) {
             disjunctiveMatch0 = true;
           }
           if (_source0.is_CompareAgain) {
@@ -68,7 +71,7 @@ namespace Reference.Models.Compiled.Partition {
         {
           if (_source0.is_Become) {
             Reference.Models.Compiled.Partition._IReplica _4_next = _source0.dtor_next;
-            if (!(((((_4_next).dtor_start) == ((r).dtor_start)) && (((_4_next).dtor_hw) == ((r).dtor_hw))) && (((_4_next).dtor_end) == ((r).dtor_end)))) {
+            if (!((((((_4_next).dtor_start) == ((r).dtor_start)) && (((_4_next).dtor_hw) == ((r).dtor_hw))) && (((_4_next).dtor_flushed) <= ((r).dtor_flushed))) && (((_4_next).dtor_end) == ((r).dtor_end)))) {
               return Reference.Models.Compiled.Partition.Guard.create_LogIsAccountedFor();
             } else if (!(Reference.Models.Compiled.Partition.__default.SameEpochs((_4_next).dtor_epochs, (r).dtor_epochs, (r).dtor_start, (r).dtor_end))) {
               return Reference.Models.Compiled.Partition.Guard.create_EpochsDescribeTheLog();
@@ -114,6 +117,8 @@ namespace Reference.Models.Compiled.Partition {
               return Reference.Models.Compiled.Partition.Guard.create_ProposedHaveIt();
             } else if (!(Reference.Models.Compiled.Partition.__default.IsEnough(((r).dtor_lead).dtor_known, _11_minInSync))) {
               return Reference.Models.Compiled.Partition.Guard.create_EnoughHaveIt();
+            } else if (!((_10_offset) <= ((r).dtor_flushed))) {
+              return Reference.Models.Compiled.Partition.Guard.create_LeaderHasFlushed();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
             }
@@ -124,24 +129,25 @@ namespace Reference.Models.Compiled.Partition {
             BigInteger _12_epoch = _source0.dtor_epoch;
             BigInteger _13_version = _source0.dtor_version;
             Dafny.ISet<BigInteger> _14_electable = _source0.dtor_electable;
-            BigInteger _15_minInSync = _source0.dtor_minInSync;
-            Reference.Models.Compiled.Partition._IStored _16_known = ((r).dtor_lead).dtor_known;
-            Dafny.ISet<BigInteger> _17_joiners = Dafny.Set<BigInteger>.Difference(_14_electable, (_16_known).dtor_electable);
-            if (!(((_12_epoch) == ((r).dtor_epoch)) && ((_13_version) == ((_16_known).dtor_version)))) {
+            Dafny.ISet<BigInteger> _15_restarted = _source0.dtor_restarted;
+            BigInteger _16_minInSync = _source0.dtor_minInSync;
+            Reference.Models.Compiled.Partition._IStored _17_known = ((r).dtor_lead).dtor_known;
+            Dafny.ISet<BigInteger> _18_joiners = Dafny.Set<BigInteger>.Union(Dafny.Set<BigInteger>.Difference(_14_electable, (_17_known).dtor_electable), Dafny.Set<BigInteger>.Difference(Dafny.Set<BigInteger>.Difference(_14_electable, _15_restarted), Reference.Models.Compiled.Partition.__default.Trusted(_17_known)));
+            if (!(((_12_epoch) == ((r).dtor_epoch)) && ((_13_version) == ((_17_known).dtor_version)))) {
               return Reference.Models.Compiled.Partition.Guard.create_WritesOnKnownVersion();
             } else if (!((((r).dtor_lead).dtor_proposed).Equals(Dafny.Set<BigInteger>.FromElements()))) {
               return Reference.Models.Compiled.Partition.Guard.create_OneChangeAtATime();
-            } else if (!((Dafny.Set<BigInteger>.IsSubsetOf(_17_joiners, (_16_known).dtor_replicas)) && (Dafny.Helpers.Id<Func<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IReplica, bool>>((_18_joiners, _19_r) => Dafny.Helpers.Quantifier<BigInteger>((_18_joiners).Elements, true, (((_forall_var_0) => {
-              BigInteger _20_b = (BigInteger)_forall_var_0;
-              return !((_18_joiners).Contains(_20_b)) || (((Reference.Models.Compiled.Partition.__default.SpanOf(_19_r, _20_b)).dtor_end) >= (Reference.Models.Compiled.Partition.__default.Max((_19_r).dtor_hw, ((_19_r).dtor_lead).dtor_epochStart)));
-            }))))(_17_joiners, r)))) {
+            } else if (!((Dafny.Set<BigInteger>.IsSubsetOf(_18_joiners, (_17_known).dtor_replicas)) && (Dafny.Helpers.Id<Func<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IReplica, bool>>((_19_joiners, _20_r) => Dafny.Helpers.Quantifier<BigInteger>((_19_joiners).Elements, true, (((_forall_var_0) => {
+              BigInteger _21_b = (BigInteger)_forall_var_0;
+              return !((_19_joiners).Contains(_21_b)) || (((Reference.Models.Compiled.Partition.__default.SpanOf(_20_r, _21_b)).dtor_end) >= (Reference.Models.Compiled.Partition.__default.Max((_20_r).dtor_hw, ((_20_r).dtor_lead).dtor_epochStart)));
+            }))))(_18_joiners, r)))) {
               return Reference.Models.Compiled.Partition.Guard.create_JoinerHasCommitted();
-            } else if (!(Dafny.Helpers.Id<Func<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IReplica, bool>>((_21_joiners, _22_r) => Dafny.Helpers.Quantifier<BigInteger>((_21_joiners).Elements, true, (((_forall_var_1) => {
-              BigInteger _23_b = (BigInteger)_forall_var_1;
-              return !((_21_joiners).Contains(_23_b)) || ((((Reference.Models.Compiled.Partition.__default.SpanOf(_22_r, _23_b)).dtor_end) > ((_22_r).dtor_start)) || (((Reference.Models.Compiled.Partition.__default.SpanOf(_22_r, _23_b)).dtor_start) >= ((Reference.Models.Compiled.Partition.__default.SpanOf(_22_r, _23_b)).dtor_end)));
-            }))))(_17_joiners, r))) {
+            } else if (!(Dafny.Helpers.Id<Func<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IReplica, bool>>((_22_joiners, _23_r) => Dafny.Helpers.Quantifier<BigInteger>((_22_joiners).Elements, true, (((_forall_var_1) => {
+              BigInteger _24_b = (BigInteger)_forall_var_1;
+              return !((_22_joiners).Contains(_24_b)) || ((((Reference.Models.Compiled.Partition.__default.SpanOf(_23_r, _24_b)).dtor_end) > ((_23_r).dtor_start)) || (((Reference.Models.Compiled.Partition.__default.SpanOf(_23_r, _24_b)).dtor_start) >= ((Reference.Models.Compiled.Partition.__default.SpanOf(_23_r, _24_b)).dtor_end)));
+            }))))(_18_joiners, r))) {
               return Reference.Models.Compiled.Partition.Guard.create_JoinerIsComparable();
-            } else if (!((Dafny.Set<BigInteger>.IsSubsetOf((_16_known).dtor_electable, _14_electable)) || (Reference.Models.Compiled.Partition.__default.IsEnough(Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>(_16_known, _pat_let16_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>(_pat_let16_0, _24_dt__update__tmp_h0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>(_14_electable, _pat_let17_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>(_pat_let17_0, _25_dt__update_helectable_h0 => Reference.Models.Compiled.Partition.Stored.create((_24_dt__update__tmp_h0).dtor_version, (_24_dt__update__tmp_h0).dtor_epoch, (_24_dt__update__tmp_h0).dtor_leader, _25_dt__update_helectable_h0, (_24_dt__update__tmp_h0).dtor_replicas))))), _15_minInSync)))) {
+            } else if (!((Dafny.Set<BigInteger>.IsSubsetOf((_17_known).dtor_electable, _14_electable)) || (Reference.Models.Compiled.Partition.__default.IsEnough(Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>(_17_known, _pat_let16_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>(_pat_let16_0, _25_dt__update__tmp_h0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>(_14_electable, _pat_let17_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>(_pat_let17_0, _26_dt__update_helectable_h0 => Reference.Models.Compiled.Partition.Stored.create((_25_dt__update__tmp_h0).dtor_version, (_25_dt__update__tmp_h0).dtor_epoch, (_25_dt__update__tmp_h0).dtor_leader, _26_dt__update_helectable_h0, (_25_dt__update__tmp_h0).dtor_restarted, (_25_dt__update__tmp_h0).dtor_replicas))))), _16_minInSync)))) {
               return Reference.Models.Compiled.Partition.Guard.create_LeaderKeepsEnough();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -150,8 +156,8 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_Learn) {
-            Reference.Models.Compiled.Partition._IStored _26_state = _source0.dtor_state;
-            if (!(((_26_state).dtor_epoch) == ((r).dtor_epoch))) {
+            Reference.Models.Compiled.Partition._IStored _27_state = _source0.dtor_state;
+            if (!(((_27_state).dtor_epoch) == ((r).dtor_epoch))) {
               return Reference.Models.Compiled.Partition.Guard.create_LearnsOfOwnEpoch();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -160,10 +166,10 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_Answer) {
-            Reference.Models.Compiled.Partition._IEpochEnd _27_m = _source0.dtor_answer;
-            if (!(((_27_m).dtor_epoch) == ((r).dtor_epoch))) {
+            Reference.Models.Compiled.Partition._IEpochEnd _28_m = _source0.dtor_answer;
+            if (!(((_28_m).dtor_epoch) == ((r).dtor_epoch))) {
               return Reference.Models.Compiled.Partition.Guard.create_QuestionIsOfThisEpoch();
-            } else if (!((((((r).dtor_start) <= ((_27_m).dtor_offset)) && (((_27_m).dtor_offset) <= ((r).dtor_end))) && ((((_27_m).dtor_offset) == ((r).dtor_end)) || ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, (_27_m).dtor_offset)) > ((_27_m).dtor_asked)))) && ((((_27_m).dtor_last) == ((r).dtor_epoch)) || (((((_27_m).dtor_offset) == ((r).dtor_start)) ? (((_27_m).dtor_last) >= ((_27_m).dtor_asked)) : (((_27_m).dtor_last) == (Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, ((_27_m).dtor_offset) - (BigInteger.One))))))))) {
+            } else if (!((((((r).dtor_start) <= ((_28_m).dtor_offset)) && (((_28_m).dtor_offset) <= ((r).dtor_end))) && ((((_28_m).dtor_offset) == ((r).dtor_end)) || ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, (_28_m).dtor_offset)) > ((_28_m).dtor_asked)))) && ((((_28_m).dtor_last) == ((r).dtor_epoch)) || (((((_28_m).dtor_offset) == ((r).dtor_start)) ? (((_28_m).dtor_last) >= ((_28_m).dtor_asked)) : (((_28_m).dtor_last) == (Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, ((_28_m).dtor_offset) - (BigInteger.One))))))))) {
               return Reference.Models.Compiled.Partition.Guard.create_EpochEndIsTrue();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -172,8 +178,8 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_Respond) {
-            Reference.Models.Compiled.Partition._IResponse _28_m = _source0.dtor_response;
-            if (!((((((_28_m).dtor_epoch) == ((r).dtor_epoch)) && (((_28_m).dtor_start) == ((r).dtor_start))) && (((_28_m).dtor_hw) <= ((r).dtor_hw))) && ((((_28_m).dtor_inRange) ? (((((r).dtor_start) <= ((_28_m).dtor_from)) && (((_28_m).dtor_from) <= ((_28_m).dtor_upTo))) && (((_28_m).dtor_upTo) <= ((r).dtor_end))) : (!((((r).dtor_start) <= ((_28_m).dtor_from)) && (((_28_m).dtor_from) <= ((r).dtor_end)))))))) {
+            Reference.Models.Compiled.Partition._IResponse _29_m = _source0.dtor_response;
+            if (!((((((_29_m).dtor_epoch) == ((r).dtor_epoch)) && (((_29_m).dtor_start) == ((r).dtor_start))) && (((_29_m).dtor_hw) <= ((r).dtor_hw))) && ((((_29_m).dtor_inRange) ? (((((r).dtor_start) <= ((_29_m).dtor_from)) && (((_29_m).dtor_from) <= ((_29_m).dtor_upTo))) && (((_29_m).dtor_upTo) <= ((r).dtor_end))) : (!((((r).dtor_start) <= ((_29_m).dtor_from)) && (((_29_m).dtor_from) <= ((r).dtor_end)))))))) {
               return Reference.Models.Compiled.Partition.Guard.create_ResponseIsTrue();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -182,8 +188,8 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_ReportEnd) {
-            BigInteger _29_offset = _source0.dtor_offset;
-            if (!((_29_offset) >= (Reference.Models.Compiled.Partition.__default.Max((r).dtor_hw, ((r).dtor_lead).dtor_epochStart)))) {
+            BigInteger _30_offset = _source0.dtor_offset;
+            if (!((_30_offset) >= (Reference.Models.Compiled.Partition.__default.Max((r).dtor_hw, ((r).dtor_lead).dtor_epochStart)))) {
               return Reference.Models.Compiled.Partition.Guard.create_EndIsKnown();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -192,11 +198,11 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_Cut) {
-            Reference.Models.Compiled.Partition._IEpochEnd _30_m = _source0.dtor_answer;
-            BigInteger _31_offset = _source0.dtor_offset;
-            if (!(((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Truncating())) && (((_30_m).dtor_epoch) == ((r).dtor_epoch))) && ((((r).dtor_start) == ((r).dtor_end)) || ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, ((r).dtor_end) - (BigInteger.One))) <= ((_30_m).dtor_asked))))) {
+            Reference.Models.Compiled.Partition._IEpochEnd _31_m = _source0.dtor_answer;
+            BigInteger _32_offset = _source0.dtor_offset;
+            if (!(((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Truncating())) && (((_31_m).dtor_epoch) == ((r).dtor_epoch))) && ((((r).dtor_start) == ((r).dtor_end)) || ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, ((r).dtor_end) - (BigInteger.One))) <= ((_31_m).dtor_asked))))) {
               return Reference.Models.Compiled.Partition.Guard.create_CutsOnAnAnswer();
-            } else if (!(((_31_offset) < ((r).dtor_end)) && (((_31_offset) >= ((_30_m).dtor_offset)) || (((_31_offset) >= ((r).dtor_start)) && ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, _31_offset)) > ((_30_m).dtor_last)))))) {
+            } else if (!(((_32_offset) < ((r).dtor_end)) && (((_32_offset) >= ((_31_m).dtor_offset)) || (((_32_offset) >= ((r).dtor_start)) && ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, _32_offset)) > ((_31_m).dtor_last)))))) {
               return Reference.Models.Compiled.Partition.Guard.create_CutsOnlyWhatDiffers();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -205,8 +211,8 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_StartFetching) {
-            Reference.Models.Compiled.Partition._IEpochEnd _32_m = _source0.dtor_answer;
-            if (!((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Truncating())) && ((((r).dtor_start) == ((r).dtor_end)) || (((((_32_m).dtor_epoch) == ((r).dtor_epoch)) && (((r).dtor_end) <= ((_32_m).dtor_offset))) && ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, ((r).dtor_end) - (BigInteger.One))) == ((_32_m).dtor_last)))))) {
+            Reference.Models.Compiled.Partition._IEpochEnd _33_m = _source0.dtor_answer;
+            if (!((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Truncating())) && ((((r).dtor_start) == ((r).dtor_end)) || (((((_33_m).dtor_epoch) == ((r).dtor_epoch)) && (((r).dtor_end) <= ((_33_m).dtor_offset))) && ((Reference.Models.Compiled.Partition.__default.EpochAt((r).dtor_epochs, ((r).dtor_end) - (BigInteger.One))) == ((_33_m).dtor_last)))))) {
               return Reference.Models.Compiled.Partition.Guard.create_LogsAgree();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -215,21 +221,23 @@ namespace Reference.Models.Compiled.Partition {
         }
         {
           if (_source0.is_Fetch) {
-            BigInteger _33_epoch = _source0.dtor_epoch;
-            BigInteger _34_offset = _source0.dtor_offset;
-            if (!(((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Fetching())) && ((_33_epoch) == ((r).dtor_epoch))) && ((_34_offset) == ((r).dtor_end)))) {
+            BigInteger _34_epoch = _source0.dtor_epoch;
+            BigInteger _35_offset = _source0.dtor_offset;
+            if (!(((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Fetching())) && ((_34_epoch) == ((r).dtor_epoch))) && ((_35_offset) == ((r).dtor_end)))) {
               return Reference.Models.Compiled.Partition.Guard.create_AsksFromItsEnd();
+            } else if (!(((r).dtor_flushed) == ((r).dtor_end))) {
+              return Reference.Models.Compiled.Partition.Guard.create_FollowerHasFlushed();
             } else {
               return Reference.Models.Compiled.Partition.Guard.create_Allowed();
             }
           }
         }
         {
-          Reference.Models.Compiled.Partition._IResponse _35_m = _source0.dtor_response;
-          BigInteger _36_hw = _source0.dtor_hw;
-          if (!(((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Fetching())) && (((_35_m).dtor_epoch) == ((r).dtor_epoch))) && (((_35_m).dtor_from) == ((r).dtor_end)))) {
+          Reference.Models.Compiled.Partition._IResponse _36_m = _source0.dtor_response;
+          BigInteger _37_hw = _source0.dtor_hw;
+          if (!(((object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Fetching())) && (((_36_m).dtor_epoch) == ((r).dtor_epoch))) && (((_36_m).dtor_from) == ((r).dtor_end)))) {
             return Reference.Models.Compiled.Partition.Guard.create_ResponseIsAwaited();
-          } else if (!(!((_35_m).dtor_inRange) || (((_36_hw) <= (Reference.Models.Compiled.Partition.__default.Max((r).dtor_hw, (_35_m).dtor_hw))) && ((_36_hw) <= ((_35_m).dtor_upTo))))) {
+          } else if (!(!((_36_m).dtor_inRange) || (((_37_hw) <= (Reference.Models.Compiled.Partition.__default.Max((r).dtor_hw, (_36_m).dtor_hw))) && ((_37_hw) <= ((_36_m).dtor_upTo))))) {
             return Reference.Models.Compiled.Partition.Guard.create_FollowsTheWatermark();
           } else {
             return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -248,7 +256,7 @@ namespace Reference.Models.Compiled.Partition {
             if (object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Leading())) {
               Reference.Models.Compiled.Partition._IReplica _1_dt__update__tmp_h0 = r;
               Reference.Models.Compiled.Partition._ILead _2_dt__update_hlead_h0 = Reference.Models.Compiled.Partition.__default.Refreshed((r).dtor_lead, _0_state);
-              return Reference.Models.Compiled.Partition.Replica.create((_1_dt__update__tmp_h0).dtor_me, (_1_dt__update__tmp_h0).dtor_epoch, (_1_dt__update__tmp_h0).dtor_role, _2_dt__update_hlead_h0, (_1_dt__update__tmp_h0).dtor_epochs, (_1_dt__update__tmp_h0).dtor_start, (_1_dt__update__tmp_h0).dtor_hw, (_1_dt__update__tmp_h0).dtor_end);
+              return Reference.Models.Compiled.Partition.Replica.create((_1_dt__update__tmp_h0).dtor_me, (_1_dt__update__tmp_h0).dtor_epoch, (_1_dt__update__tmp_h0).dtor_role, _2_dt__update_hlead_h0, (_1_dt__update__tmp_h0).dtor_epochs, (_1_dt__update__tmp_h0).dtor_start, (_1_dt__update__tmp_h0).dtor_hw, (_1_dt__update__tmp_h0).dtor_flushed, (_1_dt__update__tmp_h0).dtor_end);
             } else {
               return r;
             }
@@ -257,14 +265,14 @@ namespace Reference.Models.Compiled.Partition {
             Reference.Models.Compiled.Partition._ILead _4_dt__update_hlead_h1 = Reference.Models.Compiled.Partition.__default.NoLead;
             Reference.Models.Compiled.Partition._IRole _5_dt__update_hrole_h0 = Reference.Models.Compiled.Partition.Role.create_Truncating();
             BigInteger _6_dt__update_hepoch_h0 = (_0_state).dtor_epoch;
-            return Reference.Models.Compiled.Partition.Replica.create((_3_dt__update__tmp_h1).dtor_me, _6_dt__update_hepoch_h0, _5_dt__update_hrole_h0, _4_dt__update_hlead_h1, (_3_dt__update__tmp_h1).dtor_epochs, (_3_dt__update__tmp_h1).dtor_start, (_3_dt__update__tmp_h1).dtor_hw, (_3_dt__update__tmp_h1).dtor_end);
+            return Reference.Models.Compiled.Partition.Replica.create((_3_dt__update__tmp_h1).dtor_me, _6_dt__update_hepoch_h0, _5_dt__update_hrole_h0, _4_dt__update_hlead_h1, (_3_dt__update__tmp_h1).dtor_epochs, (_3_dt__update__tmp_h1).dtor_start, (_3_dt__update__tmp_h1).dtor_hw, (_3_dt__update__tmp_h1).dtor_flushed, (_3_dt__update__tmp_h1).dtor_end);
           } else {
             Dafny.ISet<BigInteger> _7_proposed = ((((_0_state).dtor_epoch) == ((r).dtor_epoch)) ? ((_0_state).dtor_replicas) : (Dafny.Set<BigInteger>.FromElements()));
             Reference.Models.Compiled.Partition._IReplica _8_dt__update__tmp_h2 = r;
             Reference.Models.Compiled.Partition._ILead _9_dt__update_hlead_h2 = Reference.Models.Compiled.Partition.Lead.create(_0_state, _7_proposed, (r).dtor_end, Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._ISpan>.FromElements());
             Reference.Models.Compiled.Partition._IRole _10_dt__update_hrole_h1 = Reference.Models.Compiled.Partition.Role.create_Leading();
             BigInteger _11_dt__update_hepoch_h1 = (_0_state).dtor_epoch;
-            return Reference.Models.Compiled.Partition.Replica.create((_8_dt__update__tmp_h2).dtor_me, _11_dt__update_hepoch_h1, _10_dt__update_hrole_h1, _9_dt__update_hlead_h2, (_8_dt__update__tmp_h2).dtor_epochs, (_8_dt__update__tmp_h2).dtor_start, (_8_dt__update__tmp_h2).dtor_hw, (_8_dt__update__tmp_h2).dtor_end);
+            return Reference.Models.Compiled.Partition.Replica.create((_8_dt__update__tmp_h2).dtor_me, _11_dt__update_hepoch_h1, _10_dt__update_hrole_h1, _9_dt__update_hlead_h2, (_8_dt__update__tmp_h2).dtor_epochs, (_8_dt__update__tmp_h2).dtor_start, (_8_dt__update__tmp_h2).dtor_hw, (_8_dt__update__tmp_h2).dtor_flushed, (_8_dt__update__tmp_h2).dtor_end);
           }
         }
       }
@@ -273,7 +281,7 @@ namespace Reference.Models.Compiled.Partition {
           Reference.Models.Compiled.Partition._IReplica _12_dt__update__tmp_h3 = r;
           Reference.Models.Compiled.Partition._ILead _13_dt__update_hlead_h3 = Reference.Models.Compiled.Partition.__default.NoLead;
           Reference.Models.Compiled.Partition._IRole _14_dt__update_hrole_h2 = Reference.Models.Compiled.Partition.Role.create_Offline();
-          return Reference.Models.Compiled.Partition.Replica.create((_12_dt__update__tmp_h3).dtor_me, (_12_dt__update__tmp_h3).dtor_epoch, _14_dt__update_hrole_h2, _13_dt__update_hlead_h3, (_12_dt__update__tmp_h3).dtor_epochs, (_12_dt__update__tmp_h3).dtor_start, (_12_dt__update__tmp_h3).dtor_hw, (_12_dt__update__tmp_h3).dtor_end);
+          return Reference.Models.Compiled.Partition.Replica.create((_12_dt__update__tmp_h3).dtor_me, (_12_dt__update__tmp_h3).dtor_epoch, _14_dt__update_hrole_h2, _13_dt__update_hlead_h3, (_12_dt__update__tmp_h3).dtor_epochs, (_12_dt__update__tmp_h3).dtor_start, (_12_dt__update__tmp_h3).dtor_hw, (_12_dt__update__tmp_h3).dtor_flushed, (_12_dt__update__tmp_h3).dtor_end);
         }
       }
       {
@@ -286,76 +294,81 @@ namespace Reference.Models.Compiled.Partition {
           BigInteger _15_offset = _source0.dtor_offset;
           Reference.Models.Compiled.Partition._IReplica _16_dt__update__tmp_h4 = r;
           BigInteger _17_dt__update_hstart_h0 = _15_offset;
-          return Reference.Models.Compiled.Partition.Replica.create((_16_dt__update__tmp_h4).dtor_me, (_16_dt__update__tmp_h4).dtor_epoch, (_16_dt__update__tmp_h4).dtor_role, (_16_dt__update__tmp_h4).dtor_lead, (_16_dt__update__tmp_h4).dtor_epochs, _17_dt__update_hstart_h0, (_16_dt__update__tmp_h4).dtor_hw, (_16_dt__update__tmp_h4).dtor_end);
+          return Reference.Models.Compiled.Partition.Replica.create((_16_dt__update__tmp_h4).dtor_me, (_16_dt__update__tmp_h4).dtor_epoch, (_16_dt__update__tmp_h4).dtor_role, (_16_dt__update__tmp_h4).dtor_lead, (_16_dt__update__tmp_h4).dtor_epochs, _17_dt__update_hstart_h0, (_16_dt__update__tmp_h4).dtor_hw, (_16_dt__update__tmp_h4).dtor_flushed, (_16_dt__update__tmp_h4).dtor_end);
+        }
+      }
+      {
+        if (_source0.is_Flush) {
+          BigInteger _18_offset = _source0.dtor_offset;
+          Reference.Models.Compiled.Partition._IReplica _19_dt__update__tmp_h5 = r;
+          BigInteger _20_dt__update_hflushed_h0 = Reference.Models.Compiled.Partition.__default.Max((r).dtor_flushed, Reference.Models.Compiled.Partition.__default.Min(_18_offset, (r).dtor_end));
+          return Reference.Models.Compiled.Partition.Replica.create((_19_dt__update__tmp_h5).dtor_me, (_19_dt__update__tmp_h5).dtor_epoch, (_19_dt__update__tmp_h5).dtor_role, (_19_dt__update__tmp_h5).dtor_lead, (_19_dt__update__tmp_h5).dtor_epochs, (_19_dt__update__tmp_h5).dtor_start, (_19_dt__update__tmp_h5).dtor_hw, _20_dt__update_hflushed_h0, (_19_dt__update__tmp_h5).dtor_end);
         }
       }
       {
         if (_source0.is_Become) {
-          Reference.Models.Compiled.Partition._IReplica _18_next = _source0.dtor_next;
-          Reference.Models.Compiled.Partition._IReplica _19_dt__update__tmp_h5 = _18_next;
-          BigInteger _20_dt__update_hme_h0 = (r).dtor_me;
-          return Reference.Models.Compiled.Partition.Replica.create(_20_dt__update_hme_h0, (_19_dt__update__tmp_h5).dtor_epoch, (_19_dt__update__tmp_h5).dtor_role, (_19_dt__update__tmp_h5).dtor_lead, (_19_dt__update__tmp_h5).dtor_epochs, (_19_dt__update__tmp_h5).dtor_start, (_19_dt__update__tmp_h5).dtor_hw, (_19_dt__update__tmp_h5).dtor_end);
+          Reference.Models.Compiled.Partition._IReplica _21_next = _source0.dtor_next;
+          Reference.Models.Compiled.Partition._IReplica _22_dt__update__tmp_h6 = _21_next;
+          BigInteger _23_dt__update_hflushed_h1 = (r).dtor_flushed;
+          BigInteger _24_dt__update_hme_h0 = (r).dtor_me;
+          return Reference.Models.Compiled.Partition.Replica.create(_24_dt__update_hme_h0, (_22_dt__update__tmp_h6).dtor_epoch, (_22_dt__update__tmp_h6).dtor_role, (_22_dt__update__tmp_h6).dtor_lead, (_22_dt__update__tmp_h6).dtor_epochs, (_22_dt__update__tmp_h6).dtor_start, (_22_dt__update__tmp_h6).dtor_hw, _23_dt__update_hflushed_h1, (_22_dt__update__tmp_h6).dtor_end);
         }
       }
       {
         if (_source0.is_Append) {
-          BigInteger _21_epoch = _source0.dtor_epoch;
-          BigInteger _22_from = _source0.dtor_from;
-          BigInteger _23_upTo = _source0.dtor_upTo;
-          Reference.Models.Compiled.Partition._IReplica _24_dt__update__tmp_h6 = r;
-          BigInteger _25_dt__update_hend_h0 = _23_upTo;
-          Reference.Models.Compiled.Partition._IEpochs _26_dt__update_hepochs_h0 = Reference.Models.Compiled.Partition.Epochs.create_Epoch(_21_epoch, _22_from, (r).dtor_epochs);
-          return Reference.Models.Compiled.Partition.Replica.create((_24_dt__update__tmp_h6).dtor_me, (_24_dt__update__tmp_h6).dtor_epoch, (_24_dt__update__tmp_h6).dtor_role, (_24_dt__update__tmp_h6).dtor_lead, _26_dt__update_hepochs_h0, (_24_dt__update__tmp_h6).dtor_start, (_24_dt__update__tmp_h6).dtor_hw, _25_dt__update_hend_h0);
+          BigInteger _25_epoch = _source0.dtor_epoch;
+          BigInteger _26_from = _source0.dtor_from;
+          BigInteger _27_upTo = _source0.dtor_upTo;
+          Reference.Models.Compiled.Partition._IReplica _28_dt__update__tmp_h7 = r;
+          BigInteger _29_dt__update_hend_h0 = _27_upTo;
+          Reference.Models.Compiled.Partition._IEpochs _30_dt__update_hepochs_h0 = Reference.Models.Compiled.Partition.Epochs.create_Epoch(_25_epoch, _26_from, (r).dtor_epochs);
+          return Reference.Models.Compiled.Partition.Replica.create((_28_dt__update__tmp_h7).dtor_me, (_28_dt__update__tmp_h7).dtor_epoch, (_28_dt__update__tmp_h7).dtor_role, (_28_dt__update__tmp_h7).dtor_lead, _30_dt__update_hepochs_h0, (_28_dt__update__tmp_h7).dtor_start, (_28_dt__update__tmp_h7).dtor_hw, (_28_dt__update__tmp_h7).dtor_flushed, _29_dt__update_hend_h0);
         }
       }
       {
         if (_source0.is_Note) {
-          BigInteger _27_b = _source0.dtor_follower;
-          Reference.Models.Compiled.Partition._ISpan _28_span = _source0.dtor_span;
-          Reference.Models.Compiled.Partition._IReplica _29_dt__update__tmp_h7 = r;
-          Reference.Models.Compiled.Partition._ILead _30_dt__update_hlead_h4 = Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>((r).dtor_lead, _pat_let18_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>(_pat_let18_0, _31_dt__update__tmp_h8 => Dafny.Helpers.Let<Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._ISpan>, Reference.Models.Compiled.Partition._ILead>(Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._ISpan>.Update(((_pat_let_tv0).dtor_lead).dtor_followers, _27_b, _28_span), _pat_let19_0 => Dafny.Helpers.Let<Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._ISpan>, Reference.Models.Compiled.Partition._ILead>(_pat_let19_0, _32_dt__update_hfollowers_h0 => Reference.Models.Compiled.Partition.Lead.create((_31_dt__update__tmp_h8).dtor_known, (_31_dt__update__tmp_h8).dtor_proposed, (_31_dt__update__tmp_h8).dtor_epochStart, _32_dt__update_hfollowers_h0)))));
-          return Reference.Models.Compiled.Partition.Replica.create((_29_dt__update__tmp_h7).dtor_me, (_29_dt__update__tmp_h7).dtor_epoch, (_29_dt__update__tmp_h7).dtor_role, _30_dt__update_hlead_h4, (_29_dt__update__tmp_h7).dtor_epochs, (_29_dt__update__tmp_h7).dtor_start, (_29_dt__update__tmp_h7).dtor_hw, (_29_dt__update__tmp_h7).dtor_end);
+          BigInteger _31_b = _source0.dtor_follower;
+          Reference.Models.Compiled.Partition._ISpan _32_span = _source0.dtor_span;
+          Reference.Models.Compiled.Partition._IReplica _33_dt__update__tmp_h8 = r;
+          Reference.Models.Compiled.Partition._ILead _34_dt__update_hlead_h4 = Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>((r).dtor_lead, _pat_let18_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>(_pat_let18_0, _35_dt__update__tmp_h9 => Dafny.Helpers.Let<Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._ISpan>, Reference.Models.Compiled.Partition._ILead>(Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._ISpan>.Update(((_pat_let_tv0).dtor_lead).dtor_followers, _31_b, _32_span), _pat_let19_0 => Dafny.Helpers.Let<Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._ISpan>, Reference.Models.Compiled.Partition._ILead>(_pat_let19_0, _36_dt__update_hfollowers_h0 => Reference.Models.Compiled.Partition.Lead.create((_35_dt__update__tmp_h9).dtor_known, (_35_dt__update__tmp_h9).dtor_proposed, (_35_dt__update__tmp_h9).dtor_epochStart, _36_dt__update_hfollowers_h0)))));
+          return Reference.Models.Compiled.Partition.Replica.create((_33_dt__update__tmp_h8).dtor_me, (_33_dt__update__tmp_h8).dtor_epoch, (_33_dt__update__tmp_h8).dtor_role, _34_dt__update_hlead_h4, (_33_dt__update__tmp_h8).dtor_epochs, (_33_dt__update__tmp_h8).dtor_start, (_33_dt__update__tmp_h8).dtor_hw, (_33_dt__update__tmp_h8).dtor_flushed, (_33_dt__update__tmp_h8).dtor_end);
         }
       }
       {
         if (_source0.is_Commit) {
-          BigInteger _33_offset = _source0.dtor_offset;
-          Reference.Models.Compiled.Partition._IReplica _34_dt__update__tmp_h9 = r;
-          BigInteger _35_dt__update_hhw_h0 = _33_offset;
-          return Reference.Models.Compiled.Partition.Replica.create((_34_dt__update__tmp_h9).dtor_me, (_34_dt__update__tmp_h9).dtor_epoch, (_34_dt__update__tmp_h9).dtor_role, (_34_dt__update__tmp_h9).dtor_lead, (_34_dt__update__tmp_h9).dtor_epochs, (_34_dt__update__tmp_h9).dtor_start, _35_dt__update_hhw_h0, (_34_dt__update__tmp_h9).dtor_end);
+          BigInteger _37_offset = _source0.dtor_offset;
+          Reference.Models.Compiled.Partition._IReplica _38_dt__update__tmp_h10 = r;
+          BigInteger _39_dt__update_hhw_h0 = _37_offset;
+          return Reference.Models.Compiled.Partition.Replica.create((_38_dt__update__tmp_h10).dtor_me, (_38_dt__update__tmp_h10).dtor_epoch, (_38_dt__update__tmp_h10).dtor_role, (_38_dt__update__tmp_h10).dtor_lead, (_38_dt__update__tmp_h10).dtor_epochs, (_38_dt__update__tmp_h10).dtor_start, _39_dt__update_hhw_h0, (_38_dt__update__tmp_h10).dtor_flushed, (_38_dt__update__tmp_h10).dtor_end);
         }
       }
       {
         if (_source0.is_Propose) {
-          Dafny.ISet<BigInteger> _36_electable = _source0.dtor_electable;
-          Reference.Models.Compiled.Partition._IReplica _37_dt__update__tmp_h10 = r;
-          Reference.Models.Compiled.Partition._ILead _38_dt__update_hlead_h5 = Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>((r).dtor_lead, _pat_let20_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>(_pat_let20_0, _39_dt__update__tmp_h11 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(_36_electable, _pat_let21_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(_pat_let21_0, _40_dt__update_hproposed_h0 => Reference.Models.Compiled.Partition.Lead.create((_39_dt__update__tmp_h11).dtor_known, _40_dt__update_hproposed_h0, (_39_dt__update__tmp_h11).dtor_epochStart, (_39_dt__update__tmp_h11).dtor_followers)))));
-          return Reference.Models.Compiled.Partition.Replica.create((_37_dt__update__tmp_h10).dtor_me, (_37_dt__update__tmp_h10).dtor_epoch, (_37_dt__update__tmp_h10).dtor_role, _38_dt__update_hlead_h5, (_37_dt__update__tmp_h10).dtor_epochs, (_37_dt__update__tmp_h10).dtor_start, (_37_dt__update__tmp_h10).dtor_hw, (_37_dt__update__tmp_h10).dtor_end);
+          Dafny.ISet<BigInteger> _40_electable = _source0.dtor_electable;
+          Reference.Models.Compiled.Partition._IReplica _41_dt__update__tmp_h11 = r;
+          Reference.Models.Compiled.Partition._ILead _42_dt__update_hlead_h5 = Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>((r).dtor_lead, _pat_let20_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>(_pat_let20_0, _43_dt__update__tmp_h12 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(_40_electable, _pat_let21_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(_pat_let21_0, _44_dt__update_hproposed_h0 => Reference.Models.Compiled.Partition.Lead.create((_43_dt__update__tmp_h12).dtor_known, _44_dt__update_hproposed_h0, (_43_dt__update__tmp_h12).dtor_epochStart, (_43_dt__update__tmp_h12).dtor_followers)))));
+          return Reference.Models.Compiled.Partition.Replica.create((_41_dt__update__tmp_h11).dtor_me, (_41_dt__update__tmp_h11).dtor_epoch, (_41_dt__update__tmp_h11).dtor_role, _42_dt__update_hlead_h5, (_41_dt__update__tmp_h11).dtor_epochs, (_41_dt__update__tmp_h11).dtor_start, (_41_dt__update__tmp_h11).dtor_hw, (_41_dt__update__tmp_h11).dtor_flushed, (_41_dt__update__tmp_h11).dtor_end);
         }
       }
       {
         if (_source0.is_Learn) {
-          Reference.Models.Compiled.Partition._IStored _41_state = _source0.dtor_state;
-          Reference.Models.Compiled.Partition._IReplica _42_dt__update__tmp_h12 = r;
-          Reference.Models.Compiled.Partition._ILead _43_dt__update_hlead_h6 = Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>((r).dtor_lead, _pat_let22_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>(_pat_let22_0, _44_dt__update__tmp_h13 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(Dafny.Set<BigInteger>.FromElements(), _pat_let23_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(_pat_let23_0, _45_dt__update_hproposed_h1 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._ILead>(_41_state, _pat_let24_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._ILead>(_pat_let24_0, _46_dt__update_hknown_h0 => Reference.Models.Compiled.Partition.Lead.create(_46_dt__update_hknown_h0, _45_dt__update_hproposed_h1, (_44_dt__update__tmp_h13).dtor_epochStart, (_44_dt__update__tmp_h13).dtor_followers)))))));
-          return Reference.Models.Compiled.Partition.Replica.create((_42_dt__update__tmp_h12).dtor_me, (_42_dt__update__tmp_h12).dtor_epoch, (_42_dt__update__tmp_h12).dtor_role, _43_dt__update_hlead_h6, (_42_dt__update__tmp_h12).dtor_epochs, (_42_dt__update__tmp_h12).dtor_start, (_42_dt__update__tmp_h12).dtor_hw, (_42_dt__update__tmp_h12).dtor_end);
+          Reference.Models.Compiled.Partition._IStored _45_state = _source0.dtor_state;
+          Reference.Models.Compiled.Partition._IReplica _46_dt__update__tmp_h13 = r;
+          Reference.Models.Compiled.Partition._ILead _47_dt__update_hlead_h6 = Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>((r).dtor_lead, _pat_let22_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._ILead, Reference.Models.Compiled.Partition._ILead>(_pat_let22_0, _48_dt__update__tmp_h14 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(Dafny.Set<BigInteger>.FromElements(), _pat_let23_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._ILead>(_pat_let23_0, _49_dt__update_hproposed_h1 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._ILead>(_45_state, _pat_let24_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._ILead>(_pat_let24_0, _50_dt__update_hknown_h0 => Reference.Models.Compiled.Partition.Lead.create(_50_dt__update_hknown_h0, _49_dt__update_hproposed_h1, (_48_dt__update__tmp_h14).dtor_epochStart, (_48_dt__update__tmp_h14).dtor_followers)))))));
+          return Reference.Models.Compiled.Partition.Replica.create((_46_dt__update__tmp_h13).dtor_me, (_46_dt__update__tmp_h13).dtor_epoch, (_46_dt__update__tmp_h13).dtor_role, _47_dt__update_hlead_h6, (_46_dt__update__tmp_h13).dtor_epochs, (_46_dt__update__tmp_h13).dtor_start, (_46_dt__update__tmp_h13).dtor_hw, (_46_dt__update__tmp_h13).dtor_flushed, (_46_dt__update__tmp_h13).dtor_end);
         }
       }
       {
         if (_source0.is_Cut) {
-          BigInteger _47_offset = _source0.dtor_offset;
-          Reference.Models.Compiled.Partition._IReplica _48_dt__update__tmp_h14 = r;
-          BigInteger _49_dt__update_hend_h1 = _47_offset;
-          BigInteger _50_dt__update_hhw_h1 = Reference.Models.Compiled.Partition.__default.Min((r).dtor_hw, _47_offset);
-          BigInteger _51_dt__update_hstart_h1 = Reference.Models.Compiled.Partition.__default.Min((r).dtor_start, _47_offset);
-          return Reference.Models.Compiled.Partition.Replica.create((_48_dt__update__tmp_h14).dtor_me, (_48_dt__update__tmp_h14).dtor_epoch, (_48_dt__update__tmp_h14).dtor_role, (_48_dt__update__tmp_h14).dtor_lead, (_48_dt__update__tmp_h14).dtor_epochs, _51_dt__update_hstart_h1, _50_dt__update_hhw_h1, _49_dt__update_hend_h1);
+          BigInteger _51_offset = _source0.dtor_offset;
+          return Reference.Models.Compiled.Partition.__default.CutAt(r, _51_offset);
         }
       }
       {
         if (_source0.is_StartFetching) {
           Reference.Models.Compiled.Partition._IReplica _52_dt__update__tmp_h15 = r;
           Reference.Models.Compiled.Partition._IRole _53_dt__update_hrole_h3 = Reference.Models.Compiled.Partition.Role.create_Fetching();
-          return Reference.Models.Compiled.Partition.Replica.create((_52_dt__update__tmp_h15).dtor_me, (_52_dt__update__tmp_h15).dtor_epoch, _53_dt__update_hrole_h3, (_52_dt__update__tmp_h15).dtor_lead, (_52_dt__update__tmp_h15).dtor_epochs, (_52_dt__update__tmp_h15).dtor_start, (_52_dt__update__tmp_h15).dtor_hw, (_52_dt__update__tmp_h15).dtor_end);
+          return Reference.Models.Compiled.Partition.Replica.create((_52_dt__update__tmp_h15).dtor_me, (_52_dt__update__tmp_h15).dtor_epoch, _53_dt__update_hrole_h3, (_52_dt__update__tmp_h15).dtor_lead, (_52_dt__update__tmp_h15).dtor_epochs, (_52_dt__update__tmp_h15).dtor_start, (_52_dt__update__tmp_h15).dtor_hw, (_52_dt__update__tmp_h15).dtor_flushed, (_52_dt__update__tmp_h15).dtor_end);
         }
       }
       {
@@ -366,26 +379,27 @@ namespace Reference.Models.Compiled.Partition {
           BigInteger _57_start = ((((_54_m).dtor_start) >= ((r).dtor_end)) ? ((_54_m).dtor_start) : ((r).dtor_start));
           if ((_54_m).dtor_inRange) {
             Reference.Models.Compiled.Partition._IReplica _58_dt__update__tmp_h16 = r;
-            BigInteger _59_dt__update_hend_h2 = (_54_m).dtor_upTo;
-            BigInteger _60_dt__update_hhw_h2 = Reference.Models.Compiled.Partition.__default.Max(_57_start, _56_hw);
-            BigInteger _61_dt__update_hstart_h2 = _57_start;
+            BigInteger _59_dt__update_hend_h1 = (_54_m).dtor_upTo;
+            BigInteger _60_dt__update_hhw_h1 = Reference.Models.Compiled.Partition.__default.Max(_57_start, _56_hw);
+            BigInteger _61_dt__update_hstart_h1 = _57_start;
             Reference.Models.Compiled.Partition._IEpochs _62_dt__update_hepochs_h1 = Reference.Models.Compiled.Partition.__default.Spliced((r).dtor_epochs, (r).dtor_end, _55_epochs);
-            return Reference.Models.Compiled.Partition.Replica.create((_58_dt__update__tmp_h16).dtor_me, (_58_dt__update__tmp_h16).dtor_epoch, (_58_dt__update__tmp_h16).dtor_role, (_58_dt__update__tmp_h16).dtor_lead, _62_dt__update_hepochs_h1, _61_dt__update_hstart_h2, _60_dt__update_hhw_h2, _59_dt__update_hend_h2);
+            return Reference.Models.Compiled.Partition.Replica.create((_58_dt__update__tmp_h16).dtor_me, (_58_dt__update__tmp_h16).dtor_epoch, (_58_dt__update__tmp_h16).dtor_role, (_58_dt__update__tmp_h16).dtor_lead, _62_dt__update_hepochs_h1, _61_dt__update_hstart_h1, _60_dt__update_hhw_h1, (_58_dt__update__tmp_h16).dtor_flushed, _59_dt__update_hend_h1);
           } else {
             Reference.Models.Compiled.Partition._IReplica _63_dt__update__tmp_h17 = r;
-            BigInteger _64_dt__update_hend_h3 = (_54_m).dtor_start;
-            BigInteger _65_dt__update_hhw_h3 = (_54_m).dtor_start;
-            BigInteger _66_dt__update_hstart_h3 = (_54_m).dtor_start;
-            return Reference.Models.Compiled.Partition.Replica.create((_63_dt__update__tmp_h17).dtor_me, (_63_dt__update__tmp_h17).dtor_epoch, (_63_dt__update__tmp_h17).dtor_role, (_63_dt__update__tmp_h17).dtor_lead, (_63_dt__update__tmp_h17).dtor_epochs, _66_dt__update_hstart_h3, _65_dt__update_hhw_h3, _64_dt__update_hend_h3);
+            BigInteger _64_dt__update_hend_h2 = (_54_m).dtor_start;
+            BigInteger _65_dt__update_hflushed_h2 = (_54_m).dtor_start;
+            BigInteger _66_dt__update_hhw_h2 = (_54_m).dtor_start;
+            BigInteger _67_dt__update_hstart_h2 = (_54_m).dtor_start;
+            return Reference.Models.Compiled.Partition.Replica.create((_63_dt__update__tmp_h17).dtor_me, (_63_dt__update__tmp_h17).dtor_epoch, (_63_dt__update__tmp_h17).dtor_role, (_63_dt__update__tmp_h17).dtor_lead, (_63_dt__update__tmp_h17).dtor_epochs, _67_dt__update_hstart_h2, _66_dt__update_hhw_h2, _65_dt__update_hflushed_h2, _64_dt__update_hend_h2);
           }
         }
       }
       {
         if (_source0.is_CompareAgain) {
           if (object.Equals((r).dtor_role, Reference.Models.Compiled.Partition.Role.create_Fetching())) {
-            Reference.Models.Compiled.Partition._IReplica _67_dt__update__tmp_h18 = r;
-            Reference.Models.Compiled.Partition._IRole _68_dt__update_hrole_h4 = Reference.Models.Compiled.Partition.Role.create_Truncating();
-            return Reference.Models.Compiled.Partition.Replica.create((_67_dt__update__tmp_h18).dtor_me, (_67_dt__update__tmp_h18).dtor_epoch, _68_dt__update_hrole_h4, (_67_dt__update__tmp_h18).dtor_lead, (_67_dt__update__tmp_h18).dtor_epochs, (_67_dt__update__tmp_h18).dtor_start, (_67_dt__update__tmp_h18).dtor_hw, (_67_dt__update__tmp_h18).dtor_end);
+            Reference.Models.Compiled.Partition._IReplica _68_dt__update__tmp_h18 = r;
+            Reference.Models.Compiled.Partition._IRole _69_dt__update_hrole_h4 = Reference.Models.Compiled.Partition.Role.create_Truncating();
+            return Reference.Models.Compiled.Partition.Replica.create((_68_dt__update__tmp_h18).dtor_me, (_68_dt__update__tmp_h18).dtor_epoch, _69_dt__update_hrole_h4, (_68_dt__update__tmp_h18).dtor_lead, (_68_dt__update__tmp_h18).dtor_epochs, (_68_dt__update__tmp_h18).dtor_start, (_68_dt__update__tmp_h18).dtor_hw, (_68_dt__update__tmp_h18).dtor_flushed, (_68_dt__update__tmp_h18).dtor_end);
           } else {
             return r;
           }
@@ -408,8 +422,13 @@ namespace Reference.Models.Compiled.Partition {
             return Reference.Models.Compiled.Partition.Guard.create_ReplacesKnownVersion();
           } else if (!(((_1_next).dtor_epoch) == (((known).dtor_epoch) + (BigInteger.One)))) {
             return Reference.Models.Compiled.Partition.Guard.create_BeginsAnEpoch();
-          } else if (!((Dafny.Set<BigInteger>.IsSubsetOf((_1_next).dtor_electable, (known).dtor_electable)) || (Reference.Models.Compiled.Partition.__default.AcceptsLoss(known, d)))) {
+          } else if (!(Dafny.Helpers.Id<Func<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored, bool>>((_4_next, _5_known) => Dafny.Helpers.Quantifier<BigInteger>(((_4_next).dtor_electable).Elements, true, (((_forall_var_0) => {
+            BigInteger _6_b = (BigInteger)_forall_var_0;
+            return !(((_4_next).dtor_electable).Contains(_6_b)) || ((((_5_known).dtor_electable).Contains(_6_b)) || (((_6_b) == ((_4_next).dtor_leader)) && (((_4_next).dtor_leader).Sign != -1)));
+          }))))(_1_next, known))) {
             return Reference.Models.Compiled.Partition.Guard.create_AddsNobody();
+          } else if (!((((Reference.Models.Compiled.Partition.__default.Newcomers(known, d)).Equals(Dafny.Set<BigInteger>.FromElements())) || (Reference.Models.Compiled.Partition.__default.IsCompared(known, d))) || (Reference.Models.Compiled.Partition.__default.AcceptsLoss(known, d)))) {
+            return Reference.Models.Compiled.Partition.Guard.create_ComparesLogs();
           } else if (!(((Dafny.Set<BigInteger>.IsSubsetOf(Dafny.Set<BigInteger>.Difference((known).dtor_electable, _2_suspects), (_1_next).dtor_electable)) || (Reference.Models.Compiled.Partition.__default.IsEnough(_1_next, _3_minInSync))) || (Reference.Models.Compiled.Partition.__default.AcceptsLoss(known, d)))) {
             return Reference.Models.Compiled.Partition.Guard.create_ControllerKeepsEnough();
           } else {
@@ -419,8 +438,8 @@ namespace Reference.Models.Compiled.Partition {
       }
       {
         if (_source0.is_Command) {
-          Reference.Models.Compiled.Partition._IStored _4_state = _source0.dtor_state;
-          if (!(object.Equals(_4_state, known))) {
+          Reference.Models.Compiled.Partition._IStored _7_state = _source0.dtor_state;
+          if (!(object.Equals(_7_state, known))) {
             return Reference.Models.Compiled.Partition.Guard.create_SendsOnlyStored();
           } else {
             return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -429,9 +448,9 @@ namespace Reference.Models.Compiled.Partition {
       }
       {
         if (_source0.is_Dismiss) {
-          BigInteger _5_b = _source0.dtor_broker;
-          BigInteger _6_epoch = _source0.dtor_epoch;
-          if (!((!((known).dtor_replicas).Contains(_5_b)) && ((_6_epoch) == ((known).dtor_epoch)))) {
+          BigInteger _8_b = _source0.dtor_broker;
+          BigInteger _9_epoch = _source0.dtor_epoch;
+          if (!((!((known).dtor_replicas).Contains(_8_b)) && ((_9_epoch) == ((known).dtor_epoch)))) {
             return Reference.Models.Compiled.Partition.Guard.create_DismissesOnlyFormer();
           } else {
             return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -439,8 +458,9 @@ namespace Reference.Models.Compiled.Partition {
         }
       }
       {
-        BigInteger _7_b = _source0.dtor_broker;
-        if (!((!((known).dtor_electable).Contains(_7_b)) || (Reference.Models.Compiled.Partition.__default.AcceptsLoss(known, d)))) {
+        BigInteger _10_b = _source0.dtor_broker;
+        bool _11_hasLost = _source0.dtor_hasLost;
+        if (!((!(((_11_hasLost) ? ((known).dtor_electable) : (Reference.Models.Compiled.Partition.__default.Trusted(known)))).Contains(_10_b)) || (Reference.Models.Compiled.Partition.__default.AcceptsLoss(known, d)))) {
           return Reference.Models.Compiled.Partition.Guard.create_SuspectHasLeft();
         } else {
           return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -448,7 +468,7 @@ namespace Reference.Models.Compiled.Partition {
       }
     }
     public static Reference.Models.Compiled.Partition._IGuard JudgeState(Reference.Models.Compiled.Partition._IStored s) {
-      if (!(((((s).dtor_leader).Sign == -1) || (((s).dtor_electable).Contains((s).dtor_leader))) && (Dafny.Set<BigInteger>.IsSubsetOf((s).dtor_electable, (s).dtor_replicas)))) {
+      if (!(((((s).dtor_leader).Sign == -1) || ((Reference.Models.Compiled.Partition.__default.Trusted(s)).Contains((s).dtor_leader))) && (Dafny.Set<BigInteger>.IsSubsetOf((s).dtor_electable, (s).dtor_replicas)))) {
         return Reference.Models.Compiled.Partition.Guard.create_ListsAreNested();
       } else {
         return Reference.Models.Compiled.Partition.Guard.create_Allowed();
@@ -462,7 +482,7 @@ namespace Reference.Models.Compiled.Partition {
           Reference.Models.Compiled.Partition._IStored _0_next = _source0.dtor_next;
           Dafny.ISet<BigInteger> _1_suspects = _source0.dtor_suspects;
           bool _2_mayBeUnclean = _source0.dtor_mayBeUnclean;
-          return ((((_0_next).dtor_electable).Equals(Dafny.Set<BigInteger>.FromElements((_0_next).dtor_leader))) && (!(Dafny.Set<BigInteger>.Difference((known).dtor_electable, _1_suspects)).Contains((_0_next).dtor_leader))) && ((_2_mayBeUnclean) || (Dafny.Set<BigInteger>.IsSubsetOf((known).dtor_electable, _1_suspects)));
+          return ((((_0_next).dtor_electable).Equals(Dafny.Set<BigInteger>.FromElements((_0_next).dtor_leader))) && (!(Dafny.Set<BigInteger>.Difference(Reference.Models.Compiled.Partition.__default.Trusted(known), _1_suspects)).Contains((_0_next).dtor_leader))) && (((_2_mayBeUnclean) || (Dafny.Set<BigInteger>.IsSubsetOf((known).dtor_electable, _1_suspects))) || (((known).dtor_electable).Equals((_0_next).dtor_electable)));
         }
       }
       {
@@ -475,8 +495,70 @@ namespace Reference.Models.Compiled.Partition {
         return false;
       }
     }
+    public static Dafny.ISet<BigInteger> Trusted(Reference.Models.Compiled.Partition._IStored s) {
+      return Dafny.Set<BigInteger>.Difference((s).dtor_electable, (s).dtor_restarted);
+    }
+    public static Dafny.ISet<BigInteger> Newcomers(Reference.Models.Compiled.Partition._IStored known, Reference.Models.Compiled.Partition._IDecision d)
+    {
+      if ((d).is_Write) {
+        return Dafny.Set<BigInteger>.Difference(Reference.Models.Compiled.Partition.__default.Trusted((d).dtor_next), Reference.Models.Compiled.Partition.__default.Trusted(known));
+      } else {
+        return Dafny.Set<BigInteger>.FromElements();
+      }
+    }
+    public static bool IsCompared(Reference.Models.Compiled.Partition._IStored known, Reference.Models.Compiled.Partition._IDecision d)
+    {
+      var _pat_let_tv0 = known;
+      var _pat_let_tv1 = d;
+      var _pat_let_tv2 = d;
+      var _pat_let_tv3 = d;
+      var _pat_let_tv4 = known;
+      var _pat_let_tv5 = d;
+      return ((((d).is_Write) && (((known).dtor_leader).Sign == -1)) && (Dafny.Set<BigInteger>.IsSubsetOf(Reference.Models.Compiled.Partition.__default.Newcomers(known, d), ((d).dtor_logs).Keys))) && (Dafny.Helpers.Let<Dafny.ISet<BigInteger>, bool>(Reference.Models.Compiled.Partition.__default.Witnesses(known, d), _pat_let25_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, bool>(_pat_let25_0, _0_witnesses => ((Dafny.Set<BigInteger>.Intersect(_0_witnesses, Reference.Models.Compiled.Partition.__default.Trusted(_pat_let_tv0))).Contains(((_pat_let_tv1).dtor_next).dtor_leader)) || ((!(_0_witnesses).Equals(Dafny.Set<BigInteger>.FromElements())) && ((new BigInteger((Dafny.Set<BigInteger>.Union(_0_witnesses, Reference.Models.Compiled.Partition.__default.Lacking((_pat_let_tv2).dtor_logs))).Count)) >= (Reference.Models.Compiled.Partition.__default.Min((_pat_let_tv3).dtor_minInSync, new BigInteger((Dafny.Set<BigInteger>.Difference((_pat_let_tv4).dtor_electable, (_pat_let_tv5).dtor_suspects)).Count))))))));
+    }
+    public static Dafny.ISet<BigInteger> Witnesses(Reference.Models.Compiled.Partition._IStored known, Reference.Models.Compiled.Partition._IDecision d)
+    {
+      return Dafny.Helpers.Id<Func<Reference.Models.Compiled.Partition._IDecision, Reference.Models.Compiled.Partition._IStored, Dafny.ISet<BigInteger>>>((_0_d, _1_known) => ((System.Func<Dafny.ISet<BigInteger>>)(() => {
+        var _coll0 = new System.Collections.Generic.List<BigInteger>();
+        foreach (BigInteger _compr_0 in ((_0_d).dtor_logs).Keys.Elements) {
+          BigInteger _2_w = (BigInteger)_compr_0;
+          if (((((_0_d).dtor_logs).Contains(_2_w)) && ((Dafny.Set<BigInteger>.Difference((_1_known).dtor_electable, (_0_d).dtor_suspects)).Contains(_2_w))) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IDecision, BigInteger, bool>>((_3_known, _4_d, _5_w) => Dafny.Helpers.Quantifier<BigInteger>((Reference.Models.Compiled.Partition.__default.Newcomers(_3_known, _4_d)).Elements, true, (((_forall_var_0) => {
+            BigInteger _6_b = (BigInteger)_forall_var_0;
+            return !(((Reference.Models.Compiled.Partition.__default.Newcomers(_3_known, _4_d)).Contains(_6_b)) && (((_4_d).dtor_logs).Contains(_6_b))) || (!(Reference.Models.Compiled.Partition.__default.IsBehind(Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._IExtent>.Select((_4_d).dtor_logs,_6_b), Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._IExtent>.Select((_4_d).dtor_logs,_5_w))));
+          }))))(_1_known, _0_d, _2_w))) {
+            _coll0.Add(_2_w);
+          }
+        }
+        return Dafny.Set<BigInteger>.FromCollection(_coll0);
+      }))())(d, known);
+    }
+    public static bool IsBehind(Reference.Models.Compiled.Partition._IExtent a, Reference.Models.Compiled.Partition._IExtent b)
+    {
+      return (((a).dtor_end) < ((b).dtor_end)) && ((((a).dtor_end) <= (Reference.Models.Compiled.Partition.__default.Max((a).dtor_start, (b).dtor_start))) || ((Reference.Models.Compiled.Partition.__default.EpochAt((a).dtor_epochs, ((a).dtor_end) - (BigInteger.One))) == (Reference.Models.Compiled.Partition.__default.EpochAt((b).dtor_epochs, ((a).dtor_end) - (BigInteger.One)))));
+    }
+    public static Dafny.ISet<BigInteger> Lacking(Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent> logs) {
+      return Dafny.Helpers.Id<Func<Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent>, Dafny.ISet<BigInteger>>>((_0_logs) => ((System.Func<Dafny.ISet<BigInteger>>)(() => {
+        var _coll0 = new System.Collections.Generic.List<BigInteger>();
+        foreach (BigInteger _compr_0 in (_0_logs).Keys.Elements) {
+          BigInteger _1_b = (BigInteger)_compr_0;
+          if (((_0_logs).Contains(_1_b)) && ((Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._IExtent>.Select(_0_logs,_1_b)).dtor_hasLost)) {
+            _coll0.Add(_1_b);
+          }
+        }
+        return Dafny.Set<BigInteger>.FromCollection(_coll0);
+      }))())(logs);
+    }
     public static Reference.Models.Compiled.Partition._IReplica NewReplica(BigInteger me) {
-      return Reference.Models.Compiled.Partition.Replica.create(me, new BigInteger(-1), Reference.Models.Compiled.Partition.Role.create_Offline(), Reference.Models.Compiled.Partition.__default.NoLead, Reference.Models.Compiled.Partition.Epochs.create_NoEpoch(), BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
+      return Reference.Models.Compiled.Partition.Replica.create(me, new BigInteger(-1), Reference.Models.Compiled.Partition.Role.create_Offline(), Reference.Models.Compiled.Partition.__default.NoLead, Reference.Models.Compiled.Partition.Epochs.create_NoEpoch(), BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
+    }
+    public static Reference.Models.Compiled.Partition._IReplica CutAt(Reference.Models.Compiled.Partition._IReplica r, BigInteger end)
+    {
+      Reference.Models.Compiled.Partition._IReplica _0_dt__update__tmp_h0 = r;
+      BigInteger _1_dt__update_hend_h0 = end;
+      BigInteger _2_dt__update_hflushed_h0 = Reference.Models.Compiled.Partition.__default.Min((r).dtor_flushed, end);
+      BigInteger _3_dt__update_hhw_h0 = Reference.Models.Compiled.Partition.__default.Min((r).dtor_hw, end);
+      BigInteger _4_dt__update_hstart_h0 = Reference.Models.Compiled.Partition.__default.Min((r).dtor_start, end);
+      return Reference.Models.Compiled.Partition.Replica.create((_0_dt__update__tmp_h0).dtor_me, (_0_dt__update__tmp_h0).dtor_epoch, (_0_dt__update__tmp_h0).dtor_role, (_0_dt__update__tmp_h0).dtor_lead, (_0_dt__update__tmp_h0).dtor_epochs, _4_dt__update_hstart_h0, _3_dt__update_hhw_h0, _2_dt__update_hflushed_h0, _1_dt__update_hend_h0);
     }
     public static bool IsLeaders(Reference.Models.Compiled.Partition._IAction a) {
       return ((((((((a).is_Append) || ((a).is_Note)) || ((a).is_Commit)) || ((a).is_Propose)) || ((a).is_Learn)) || ((a).is_Answer)) || ((a).is_Respond)) || ((a).is_ReportEnd);
@@ -514,7 +596,7 @@ namespace Reference.Models.Compiled.Partition {
         }
         return Dafny.Map<BigInteger,Reference.Models.Compiled.Partition._ISpan>.FromCollection(_coll0);
       }))())(lead, state);
-      Reference.Models.Compiled.Partition._IStored _5_dt__update_hknown_h0 = ((((state).dtor_version) > (((lead).dtor_known).dtor_version)) ? (state) : (Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>((lead).dtor_known, _pat_let25_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>(_pat_let25_0, _6_dt__update__tmp_h1 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>((_pat_let_tv0).dtor_replicas, _pat_let26_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>(_pat_let26_0, _7_dt__update_hreplicas_h0 => Reference.Models.Compiled.Partition.Stored.create((_6_dt__update__tmp_h1).dtor_version, (_6_dt__update__tmp_h1).dtor_epoch, (_6_dt__update__tmp_h1).dtor_leader, (_6_dt__update__tmp_h1).dtor_electable, _7_dt__update_hreplicas_h0)))))));
+      Reference.Models.Compiled.Partition._IStored _5_dt__update_hknown_h0 = ((((state).dtor_version) > (((lead).dtor_known).dtor_version)) ? (state) : (Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>((lead).dtor_known, _pat_let26_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Partition._IStored, Reference.Models.Compiled.Partition._IStored>(_pat_let26_0, _6_dt__update__tmp_h1 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>((_pat_let_tv0).dtor_replicas, _pat_let27_0 => Dafny.Helpers.Let<Dafny.ISet<BigInteger>, Reference.Models.Compiled.Partition._IStored>(_pat_let27_0, _7_dt__update_hreplicas_h0 => Reference.Models.Compiled.Partition.Stored.create((_6_dt__update__tmp_h1).dtor_version, (_6_dt__update__tmp_h1).dtor_epoch, (_6_dt__update__tmp_h1).dtor_leader, (_6_dt__update__tmp_h1).dtor_electable, (_6_dt__update__tmp_h1).dtor_restarted, _7_dt__update_hreplicas_h0)))))));
       return Reference.Models.Compiled.Partition.Lead.create(_5_dt__update_hknown_h0, (_0_dt__update__tmp_h0).dtor_proposed, (_0_dt__update__tmp_h0).dtor_epochStart, _1_dt__update_hfollowers_h0);
     }
     public static BigInteger EpochAt(Reference.Models.Compiled.Partition._IEpochs e, BigInteger offset)
@@ -600,7 +682,7 @@ namespace Reference.Models.Compiled.Partition {
       }
     }
     public static Reference.Models.Compiled.Partition._ILead NoLead { get {
-      return Reference.Models.Compiled.Partition.Lead.create(Reference.Models.Compiled.Partition.Stored.create(new BigInteger(-1), new BigInteger(-1), new BigInteger(-1), Dafny.Set<BigInteger>.FromElements(), Dafny.Set<BigInteger>.FromElements()), Dafny.Set<BigInteger>.FromElements(), BigInteger.Zero, Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._ISpan>.FromElements());
+      return Reference.Models.Compiled.Partition.Lead.create(Reference.Models.Compiled.Partition.Stored.create(new BigInteger(-1), new BigInteger(-1), new BigInteger(-1), Dafny.Set<BigInteger>.FromElements(), Dafny.Set<BigInteger>.FromElements(), Dafny.Set<BigInteger>.FromElements()), Dafny.Set<BigInteger>.FromElements(), BigInteger.Zero, Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._ISpan>.FromElements());
     } }
   }
 
@@ -620,6 +702,8 @@ namespace Reference.Models.Compiled.Partition {
     bool is_ElectableHaveIt { get; }
     bool is_ProposedHaveIt { get; }
     bool is_EnoughHaveIt { get; }
+    bool is_LeaderHasFlushed { get; }
+    bool is_FollowerHasFlushed { get; }
     bool is_WritesOnKnownVersion { get; }
     bool is_OneChangeAtATime { get; }
     bool is_JoinerHasCommitted { get; }
@@ -641,6 +725,7 @@ namespace Reference.Models.Compiled.Partition {
     bool is_BeginsAnEpoch { get; }
     bool is_AddsNobody { get; }
     bool is_ControllerKeepsEnough { get; }
+    bool is_ComparesLogs { get; }
     bool is_SendsOnlyStored { get; }
     bool is_DismissesOnlyFormer { get; }
     bool is_SuspectHasLeft { get; }
@@ -701,6 +786,12 @@ namespace Reference.Models.Compiled.Partition {
     }
     public static _IGuard create_EnoughHaveIt() {
       return new Guard_EnoughHaveIt();
+    }
+    public static _IGuard create_LeaderHasFlushed() {
+      return new Guard_LeaderHasFlushed();
+    }
+    public static _IGuard create_FollowerHasFlushed() {
+      return new Guard_FollowerHasFlushed();
     }
     public static _IGuard create_WritesOnKnownVersion() {
       return new Guard_WritesOnKnownVersion();
@@ -765,6 +856,9 @@ namespace Reference.Models.Compiled.Partition {
     public static _IGuard create_ControllerKeepsEnough() {
       return new Guard_ControllerKeepsEnough();
     }
+    public static _IGuard create_ComparesLogs() {
+      return new Guard_ComparesLogs();
+    }
     public static _IGuard create_SendsOnlyStored() {
       return new Guard_SendsOnlyStored();
     }
@@ -789,6 +883,8 @@ namespace Reference.Models.Compiled.Partition {
     public bool is_ElectableHaveIt { get { return this is Guard_ElectableHaveIt; } }
     public bool is_ProposedHaveIt { get { return this is Guard_ProposedHaveIt; } }
     public bool is_EnoughHaveIt { get { return this is Guard_EnoughHaveIt; } }
+    public bool is_LeaderHasFlushed { get { return this is Guard_LeaderHasFlushed; } }
+    public bool is_FollowerHasFlushed { get { return this is Guard_FollowerHasFlushed; } }
     public bool is_WritesOnKnownVersion { get { return this is Guard_WritesOnKnownVersion; } }
     public bool is_OneChangeAtATime { get { return this is Guard_OneChangeAtATime; } }
     public bool is_JoinerHasCommitted { get { return this is Guard_JoinerHasCommitted; } }
@@ -810,6 +906,7 @@ namespace Reference.Models.Compiled.Partition {
     public bool is_BeginsAnEpoch { get { return this is Guard_BeginsAnEpoch; } }
     public bool is_AddsNobody { get { return this is Guard_AddsNobody; } }
     public bool is_ControllerKeepsEnough { get { return this is Guard_ControllerKeepsEnough; } }
+    public bool is_ComparesLogs { get { return this is Guard_ComparesLogs; } }
     public bool is_SendsOnlyStored { get { return this is Guard_SendsOnlyStored; } }
     public bool is_DismissesOnlyFormer { get { return this is Guard_DismissesOnlyFormer; } }
     public bool is_SuspectHasLeft { get { return this is Guard_SuspectHasLeft; } }
@@ -830,6 +927,8 @@ namespace Reference.Models.Compiled.Partition {
         yield return Guard.create_ElectableHaveIt();
         yield return Guard.create_ProposedHaveIt();
         yield return Guard.create_EnoughHaveIt();
+        yield return Guard.create_LeaderHasFlushed();
+        yield return Guard.create_FollowerHasFlushed();
         yield return Guard.create_WritesOnKnownVersion();
         yield return Guard.create_OneChangeAtATime();
         yield return Guard.create_JoinerHasCommitted();
@@ -851,6 +950,7 @@ namespace Reference.Models.Compiled.Partition {
         yield return Guard.create_BeginsAnEpoch();
         yield return Guard.create_AddsNobody();
         yield return Guard.create_ControllerKeepsEnough();
+        yield return Guard.create_ComparesLogs();
         yield return Guard.create_SendsOnlyStored();
         yield return Guard.create_DismissesOnlyFormer();
         yield return Guard.create_SuspectHasLeft();
@@ -1173,6 +1273,48 @@ namespace Reference.Models.Compiled.Partition {
       return s;
     }
   }
+  internal class Guard_LeaderHasFlushed : Guard {
+    public Guard_LeaderHasFlushed() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_LeaderHasFlushed();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Partition.Guard_LeaderHasFlushed;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 15;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Partition.Guard.LeaderHasFlushed";
+      return s;
+    }
+  }
+  internal class Guard_FollowerHasFlushed : Guard {
+    public Guard_FollowerHasFlushed() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_FollowerHasFlushed();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Partition.Guard_FollowerHasFlushed;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 16;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Partition.Guard.FollowerHasFlushed";
+      return s;
+    }
+  }
   internal class Guard_WritesOnKnownVersion : Guard {
     public Guard_WritesOnKnownVersion() : base() {
     }
@@ -1186,7 +1328,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 15;
+      hash = ((hash << 5) + hash) + 17;
       return (int) hash;
     }
     public override string ToString() {
@@ -1207,7 +1349,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 16;
+      hash = ((hash << 5) + hash) + 18;
       return (int) hash;
     }
     public override string ToString() {
@@ -1228,7 +1370,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 17;
+      hash = ((hash << 5) + hash) + 19;
       return (int) hash;
     }
     public override string ToString() {
@@ -1249,7 +1391,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 18;
+      hash = ((hash << 5) + hash) + 20;
       return (int) hash;
     }
     public override string ToString() {
@@ -1270,7 +1412,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 19;
+      hash = ((hash << 5) + hash) + 21;
       return (int) hash;
     }
     public override string ToString() {
@@ -1291,7 +1433,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 20;
+      hash = ((hash << 5) + hash) + 22;
       return (int) hash;
     }
     public override string ToString() {
@@ -1312,7 +1454,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 21;
+      hash = ((hash << 5) + hash) + 23;
       return (int) hash;
     }
     public override string ToString() {
@@ -1333,7 +1475,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 22;
+      hash = ((hash << 5) + hash) + 24;
       return (int) hash;
     }
     public override string ToString() {
@@ -1354,7 +1496,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 23;
+      hash = ((hash << 5) + hash) + 25;
       return (int) hash;
     }
     public override string ToString() {
@@ -1375,7 +1517,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 24;
+      hash = ((hash << 5) + hash) + 26;
       return (int) hash;
     }
     public override string ToString() {
@@ -1396,7 +1538,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 25;
+      hash = ((hash << 5) + hash) + 27;
       return (int) hash;
     }
     public override string ToString() {
@@ -1417,7 +1559,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 26;
+      hash = ((hash << 5) + hash) + 28;
       return (int) hash;
     }
     public override string ToString() {
@@ -1438,7 +1580,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 27;
+      hash = ((hash << 5) + hash) + 29;
       return (int) hash;
     }
     public override string ToString() {
@@ -1459,7 +1601,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 28;
+      hash = ((hash << 5) + hash) + 30;
       return (int) hash;
     }
     public override string ToString() {
@@ -1480,7 +1622,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 29;
+      hash = ((hash << 5) + hash) + 31;
       return (int) hash;
     }
     public override string ToString() {
@@ -1501,7 +1643,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 30;
+      hash = ((hash << 5) + hash) + 32;
       return (int) hash;
     }
     public override string ToString() {
@@ -1522,7 +1664,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 31;
+      hash = ((hash << 5) + hash) + 33;
       return (int) hash;
     }
     public override string ToString() {
@@ -1543,7 +1685,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 32;
+      hash = ((hash << 5) + hash) + 34;
       return (int) hash;
     }
     public override string ToString() {
@@ -1564,7 +1706,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 33;
+      hash = ((hash << 5) + hash) + 35;
       return (int) hash;
     }
     public override string ToString() {
@@ -1585,7 +1727,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 34;
+      hash = ((hash << 5) + hash) + 36;
       return (int) hash;
     }
     public override string ToString() {
@@ -1606,11 +1748,32 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 35;
+      hash = ((hash << 5) + hash) + 37;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Partition.Guard.ControllerKeepsEnough";
+      return s;
+    }
+  }
+  internal class Guard_ComparesLogs : Guard {
+    public Guard_ComparesLogs() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_ComparesLogs();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Partition.Guard_ComparesLogs;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 38;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Partition.Guard.ComparesLogs";
       return s;
     }
   }
@@ -1627,7 +1790,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 36;
+      hash = ((hash << 5) + hash) + 39;
       return (int) hash;
     }
     public override string ToString() {
@@ -1648,7 +1811,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 37;
+      hash = ((hash << 5) + hash) + 40;
       return (int) hash;
     }
     public override string ToString() {
@@ -1669,7 +1832,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 38;
+      hash = ((hash << 5) + hash) + 41;
       return (int) hash;
     }
     public override string ToString() {
@@ -1684,6 +1847,7 @@ namespace Reference.Models.Compiled.Partition {
     BigInteger dtor_epoch { get; }
     BigInteger dtor_leader { get; }
     Dafny.ISet<BigInteger> dtor_electable { get; }
+    Dafny.ISet<BigInteger> dtor_restarted { get; }
     Dafny.ISet<BigInteger> dtor_replicas { get; }
     _IStored DowncastClone();
   }
@@ -1692,21 +1856,23 @@ namespace Reference.Models.Compiled.Partition {
     public readonly BigInteger _epoch;
     public readonly BigInteger _leader;
     public readonly Dafny.ISet<BigInteger> _electable;
+    public readonly Dafny.ISet<BigInteger> _restarted;
     public readonly Dafny.ISet<BigInteger> _replicas;
-    public Stored(BigInteger version, BigInteger epoch, BigInteger leader, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> replicas) {
+    public Stored(BigInteger version, BigInteger epoch, BigInteger leader, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> restarted, Dafny.ISet<BigInteger> replicas) {
       this._version = version;
       this._epoch = epoch;
       this._leader = leader;
       this._electable = electable;
+      this._restarted = restarted;
       this._replicas = replicas;
     }
     public _IStored DowncastClone() {
       if (this is _IStored dt) { return dt; }
-      return new Stored(_version, _epoch, _leader, _electable, _replicas);
+      return new Stored(_version, _epoch, _leader, _electable, _restarted, _replicas);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Partition.Stored;
-      return oth != null && this._version == oth._version && this._epoch == oth._epoch && this._leader == oth._leader && object.Equals(this._electable, oth._electable) && object.Equals(this._replicas, oth._replicas);
+      return oth != null && this._version == oth._version && this._epoch == oth._epoch && this._leader == oth._leader && object.Equals(this._electable, oth._electable) && object.Equals(this._restarted, oth._restarted) && object.Equals(this._replicas, oth._replicas);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -1715,6 +1881,7 @@ namespace Reference.Models.Compiled.Partition {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._leader));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._electable));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._restarted));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._replicas));
       return (int) hash;
     }
@@ -1729,11 +1896,13 @@ namespace Reference.Models.Compiled.Partition {
       s += ", ";
       s += Dafny.Helpers.ToString(this._electable);
       s += ", ";
+      s += Dafny.Helpers.ToString(this._restarted);
+      s += ", ";
       s += Dafny.Helpers.ToString(this._replicas);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Partition._IStored theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Dafny.Set<BigInteger>.Empty, Dafny.Set<BigInteger>.Empty);
+    private static readonly Reference.Models.Compiled.Partition._IStored theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Dafny.Set<BigInteger>.Empty, Dafny.Set<BigInteger>.Empty, Dafny.Set<BigInteger>.Empty);
     public static Reference.Models.Compiled.Partition._IStored Default() {
       return theDefault;
     }
@@ -1741,11 +1910,11 @@ namespace Reference.Models.Compiled.Partition {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Partition._IStored> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IStored create(BigInteger version, BigInteger epoch, BigInteger leader, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> replicas) {
-      return new Stored(version, epoch, leader, electable, replicas);
+    public static _IStored create(BigInteger version, BigInteger epoch, BigInteger leader, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> restarted, Dafny.ISet<BigInteger> replicas) {
+      return new Stored(version, epoch, leader, electable, restarted, replicas);
     }
-    public static _IStored create_Stored(BigInteger version, BigInteger epoch, BigInteger leader, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> replicas) {
-      return create(version, epoch, leader, electable, replicas);
+    public static _IStored create_Stored(BigInteger version, BigInteger epoch, BigInteger leader, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> restarted, Dafny.ISet<BigInteger> replicas) {
+      return create(version, epoch, leader, electable, restarted, replicas);
     }
     public bool is_Stored { get { return true; } }
     public BigInteger dtor_version {
@@ -1766,6 +1935,11 @@ namespace Reference.Models.Compiled.Partition {
     public Dafny.ISet<BigInteger> dtor_electable {
       get {
         return this._electable;
+      }
+    }
+    public Dafny.ISet<BigInteger> dtor_restarted {
+      get {
+        return this._restarted;
       }
     }
     public Dafny.ISet<BigInteger> dtor_replicas {
@@ -2169,6 +2343,7 @@ namespace Reference.Models.Compiled.Partition {
     Reference.Models.Compiled.Partition._IEpochs dtor_epochs { get; }
     BigInteger dtor_start { get; }
     BigInteger dtor_hw { get; }
+    BigInteger dtor_flushed { get; }
     BigInteger dtor_end { get; }
     _IReplica DowncastClone();
   }
@@ -2180,8 +2355,9 @@ namespace Reference.Models.Compiled.Partition {
     public readonly Reference.Models.Compiled.Partition._IEpochs _epochs;
     public readonly BigInteger _start;
     public readonly BigInteger _hw;
+    public readonly BigInteger _flushed;
     public readonly BigInteger _end;
-    public Replica(BigInteger me, BigInteger epoch, Reference.Models.Compiled.Partition._IRole role, Reference.Models.Compiled.Partition._ILead lead, Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger hw, BigInteger end) {
+    public Replica(BigInteger me, BigInteger epoch, Reference.Models.Compiled.Partition._IRole role, Reference.Models.Compiled.Partition._ILead lead, Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger hw, BigInteger flushed, BigInteger end) {
       this._me = me;
       this._epoch = epoch;
       this._role = role;
@@ -2189,15 +2365,16 @@ namespace Reference.Models.Compiled.Partition {
       this._epochs = epochs;
       this._start = start;
       this._hw = hw;
+      this._flushed = flushed;
       this._end = end;
     }
     public _IReplica DowncastClone() {
       if (this is _IReplica dt) { return dt; }
-      return new Replica(_me, _epoch, _role, _lead, _epochs, _start, _hw, _end);
+      return new Replica(_me, _epoch, _role, _lead, _epochs, _start, _hw, _flushed, _end);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Partition.Replica;
-      return oth != null && this._me == oth._me && this._epoch == oth._epoch && object.Equals(this._role, oth._role) && object.Equals(this._lead, oth._lead) && object.Equals(this._epochs, oth._epochs) && this._start == oth._start && this._hw == oth._hw && this._end == oth._end;
+      return oth != null && this._me == oth._me && this._epoch == oth._epoch && object.Equals(this._role, oth._role) && object.Equals(this._lead, oth._lead) && object.Equals(this._epochs, oth._epochs) && this._start == oth._start && this._hw == oth._hw && this._flushed == oth._flushed && this._end == oth._end;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -2209,6 +2386,7 @@ namespace Reference.Models.Compiled.Partition {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epochs));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._start));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._hw));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._flushed));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._end));
       return (int) hash;
     }
@@ -2229,11 +2407,13 @@ namespace Reference.Models.Compiled.Partition {
       s += ", ";
       s += Dafny.Helpers.ToString(this._hw);
       s += ", ";
+      s += Dafny.Helpers.ToString(this._flushed);
+      s += ", ";
       s += Dafny.Helpers.ToString(this._end);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Partition._IReplica theDefault = create(BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Partition.Role.Default(), Reference.Models.Compiled.Partition.Lead.Default(), Reference.Models.Compiled.Partition.Epochs.Default(), BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
+    private static readonly Reference.Models.Compiled.Partition._IReplica theDefault = create(BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Partition.Role.Default(), Reference.Models.Compiled.Partition.Lead.Default(), Reference.Models.Compiled.Partition.Epochs.Default(), BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
     public static Reference.Models.Compiled.Partition._IReplica Default() {
       return theDefault;
     }
@@ -2241,11 +2421,11 @@ namespace Reference.Models.Compiled.Partition {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Partition._IReplica> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IReplica create(BigInteger me, BigInteger epoch, Reference.Models.Compiled.Partition._IRole role, Reference.Models.Compiled.Partition._ILead lead, Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger hw, BigInteger end) {
-      return new Replica(me, epoch, role, lead, epochs, start, hw, end);
+    public static _IReplica create(BigInteger me, BigInteger epoch, Reference.Models.Compiled.Partition._IRole role, Reference.Models.Compiled.Partition._ILead lead, Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger hw, BigInteger flushed, BigInteger end) {
+      return new Replica(me, epoch, role, lead, epochs, start, hw, flushed, end);
     }
-    public static _IReplica create_Replica(BigInteger me, BigInteger epoch, Reference.Models.Compiled.Partition._IRole role, Reference.Models.Compiled.Partition._ILead lead, Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger hw, BigInteger end) {
-      return create(me, epoch, role, lead, epochs, start, hw, end);
+    public static _IReplica create_Replica(BigInteger me, BigInteger epoch, Reference.Models.Compiled.Partition._IRole role, Reference.Models.Compiled.Partition._ILead lead, Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger hw, BigInteger flushed, BigInteger end) {
+      return create(me, epoch, role, lead, epochs, start, hw, flushed, end);
     }
     public bool is_Replica { get { return true; } }
     public BigInteger dtor_me {
@@ -2281,6 +2461,11 @@ namespace Reference.Models.Compiled.Partition {
     public BigInteger dtor_hw {
       get {
         return this._hw;
+      }
+    }
+    public BigInteger dtor_flushed {
+      get {
+        return this._flushed;
       }
     }
     public BigInteger dtor_end {
@@ -2489,6 +2674,7 @@ namespace Reference.Models.Compiled.Partition {
     bool is_Stop { get; }
     bool is_Delete { get; }
     bool is_Trim { get; }
+    bool is_Flush { get; }
     bool is_Show { get; }
     bool is_Become { get; }
     bool is_Append { get; }
@@ -2516,6 +2702,7 @@ namespace Reference.Models.Compiled.Partition {
     BigInteger dtor_minInSync { get; }
     BigInteger dtor_version { get; }
     Dafny.ISet<BigInteger> dtor_electable { get; }
+    Dafny.ISet<BigInteger> dtor_restarted { get; }
     Reference.Models.Compiled.Partition._IEpochEnd dtor_answer { get; }
     Reference.Models.Compiled.Partition._IResponse dtor_response { get; }
     Reference.Models.Compiled.Partition._IEpochs dtor_epochs { get; }
@@ -2545,6 +2732,9 @@ namespace Reference.Models.Compiled.Partition {
     public static _IAction create_Trim(BigInteger offset) {
       return new Action_Trim(offset);
     }
+    public static _IAction create_Flush(BigInteger offset) {
+      return new Action_Flush(offset);
+    }
     public static _IAction create_Show(BigInteger offset) {
       return new Action_Show(offset);
     }
@@ -2560,8 +2750,8 @@ namespace Reference.Models.Compiled.Partition {
     public static _IAction create_Commit(BigInteger offset, BigInteger minInSync) {
       return new Action_Commit(offset, minInSync);
     }
-    public static _IAction create_Propose(BigInteger epoch, BigInteger version, Dafny.ISet<BigInteger> electable, BigInteger minInSync) {
-      return new Action_Propose(epoch, version, electable, minInSync);
+    public static _IAction create_Propose(BigInteger epoch, BigInteger version, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> restarted, BigInteger minInSync) {
+      return new Action_Propose(epoch, version, electable, restarted, minInSync);
     }
     public static _IAction create_Learn(Reference.Models.Compiled.Partition._IStored state) {
       return new Action_Learn(state);
@@ -2594,6 +2784,7 @@ namespace Reference.Models.Compiled.Partition {
     public bool is_Stop { get { return this is Action_Stop; } }
     public bool is_Delete { get { return this is Action_Delete; } }
     public bool is_Trim { get { return this is Action_Trim; } }
+    public bool is_Flush { get { return this is Action_Flush; } }
     public bool is_Show { get { return this is Action_Show; } }
     public bool is_Become { get { return this is Action_Become; } }
     public bool is_Append { get { return this is Action_Append; } }
@@ -2630,6 +2821,7 @@ namespace Reference.Models.Compiled.Partition {
       get {
         var d = this;
         if (d is Action_Trim) { return ((Action_Trim)d)._offset; }
+        if (d is Action_Flush) { return ((Action_Flush)d)._offset; }
         if (d is Action_Show) { return ((Action_Show)d)._offset; }
         if (d is Action_Commit) { return ((Action_Commit)d)._offset; }
         if (d is Action_ReportEnd) { return ((Action_ReportEnd)d)._offset; }
@@ -2690,6 +2882,12 @@ namespace Reference.Models.Compiled.Partition {
       get {
         var d = this;
         return ((Action_Propose)d)._electable;
+      }
+    }
+    public Dafny.ISet<BigInteger> dtor_restarted {
+      get {
+        var d = this;
+        return ((Action_Propose)d)._restarted;
       }
     }
     public Reference.Models.Compiled.Partition._IEpochEnd dtor_answer {
@@ -2823,6 +3021,33 @@ namespace Reference.Models.Compiled.Partition {
       return s;
     }
   }
+  internal class Action_Flush : Action {
+    public readonly BigInteger _offset;
+    public Action_Flush(BigInteger offset) : base() {
+      this._offset = offset;
+    }
+    public override _IAction DowncastClone() {
+      if (this is _IAction dt) { return dt; }
+      return new Action_Flush(_offset);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Partition.Action_Flush;
+      return oth != null && this._offset == oth._offset;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 4;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._offset));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Partition.Action.Flush";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._offset);
+      s += ")";
+      return s;
+    }
+  }
   internal class Action_Show : Action {
     public readonly BigInteger _offset;
     public Action_Show(BigInteger offset) : base() {
@@ -2838,7 +3063,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 4;
+      hash = ((hash << 5) + hash) + 5;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._offset));
       return (int) hash;
     }
@@ -2865,7 +3090,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 5;
+      hash = ((hash << 5) + hash) + 6;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._next));
       return (int) hash;
     }
@@ -2896,7 +3121,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 6;
+      hash = ((hash << 5) + hash) + 7;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._from));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._upTo));
@@ -2935,7 +3160,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 7;
+      hash = ((hash << 5) + hash) + 8;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._follower));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._span));
@@ -2973,7 +3198,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 8;
+      hash = ((hash << 5) + hash) + 9;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._offset));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._minInSync));
       return (int) hash;
@@ -2992,27 +3217,30 @@ namespace Reference.Models.Compiled.Partition {
     public readonly BigInteger _epoch;
     public readonly BigInteger _version;
     public readonly Dafny.ISet<BigInteger> _electable;
+    public readonly Dafny.ISet<BigInteger> _restarted;
     public readonly BigInteger _minInSync;
-    public Action_Propose(BigInteger epoch, BigInteger version, Dafny.ISet<BigInteger> electable, BigInteger minInSync) : base() {
+    public Action_Propose(BigInteger epoch, BigInteger version, Dafny.ISet<BigInteger> electable, Dafny.ISet<BigInteger> restarted, BigInteger minInSync) : base() {
       this._epoch = epoch;
       this._version = version;
       this._electable = electable;
+      this._restarted = restarted;
       this._minInSync = minInSync;
     }
     public override _IAction DowncastClone() {
       if (this is _IAction dt) { return dt; }
-      return new Action_Propose(_epoch, _version, _electable, _minInSync);
+      return new Action_Propose(_epoch, _version, _electable, _restarted, _minInSync);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Partition.Action_Propose;
-      return oth != null && this._epoch == oth._epoch && this._version == oth._version && object.Equals(this._electable, oth._electable) && this._minInSync == oth._minInSync;
+      return oth != null && this._epoch == oth._epoch && this._version == oth._version && object.Equals(this._electable, oth._electable) && object.Equals(this._restarted, oth._restarted) && this._minInSync == oth._minInSync;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 9;
+      hash = ((hash << 5) + hash) + 10;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._version));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._electable));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._restarted));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._minInSync));
       return (int) hash;
     }
@@ -3024,6 +3252,8 @@ namespace Reference.Models.Compiled.Partition {
       s += Dafny.Helpers.ToString(this._version);
       s += ", ";
       s += Dafny.Helpers.ToString(this._electable);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._restarted);
       s += ", ";
       s += Dafny.Helpers.ToString(this._minInSync);
       s += ")";
@@ -3045,7 +3275,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 10;
+      hash = ((hash << 5) + hash) + 11;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._state));
       return (int) hash;
     }
@@ -3072,7 +3302,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 11;
+      hash = ((hash << 5) + hash) + 12;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._answer));
       return (int) hash;
     }
@@ -3099,7 +3329,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 12;
+      hash = ((hash << 5) + hash) + 13;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._response));
       return (int) hash;
     }
@@ -3126,7 +3356,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 13;
+      hash = ((hash << 5) + hash) + 14;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._offset));
       return (int) hash;
     }
@@ -3155,7 +3385,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 14;
+      hash = ((hash << 5) + hash) + 15;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._answer));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._offset));
       return (int) hash;
@@ -3185,7 +3415,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 15;
+      hash = ((hash << 5) + hash) + 16;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._answer));
       return (int) hash;
     }
@@ -3214,7 +3444,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 16;
+      hash = ((hash << 5) + hash) + 17;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._offset));
       return (int) hash;
@@ -3248,7 +3478,7 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 17;
+      hash = ((hash << 5) + hash) + 18;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._response));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epochs));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._hw));
@@ -3279,12 +3509,98 @@ namespace Reference.Models.Compiled.Partition {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 18;
+      hash = ((hash << 5) + hash) + 19;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Partition.Action.CompareAgain";
       return s;
+    }
+  }
+
+  internal interface _IExtent {
+    bool is_Extent { get; }
+    Reference.Models.Compiled.Partition._IEpochs dtor_epochs { get; }
+    BigInteger dtor_start { get; }
+    BigInteger dtor_end { get; }
+    bool dtor_hasLost { get; }
+    _IExtent DowncastClone();
+  }
+  internal class Extent : _IExtent {
+    public readonly Reference.Models.Compiled.Partition._IEpochs _epochs;
+    public readonly BigInteger _start;
+    public readonly BigInteger _end;
+    public readonly bool _hasLost;
+    public Extent(Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger end, bool hasLost) {
+      this._epochs = epochs;
+      this._start = start;
+      this._end = end;
+      this._hasLost = hasLost;
+    }
+    public _IExtent DowncastClone() {
+      if (this is _IExtent dt) { return dt; }
+      return new Extent(_epochs, _start, _end, _hasLost);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Partition.Extent;
+      return oth != null && object.Equals(this._epochs, oth._epochs) && this._start == oth._start && this._end == oth._end && this._hasLost == oth._hasLost;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epochs));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._start));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._end));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._hasLost));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Partition.Extent.Extent";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._epochs);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._start);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._end);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._hasLost);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Partition._IExtent theDefault = create(Reference.Models.Compiled.Partition.Epochs.Default(), BigInteger.Zero, BigInteger.Zero, false);
+    public static Reference.Models.Compiled.Partition._IExtent Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Partition._IExtent> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Partition._IExtent>(Reference.Models.Compiled.Partition.Extent.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Partition._IExtent> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IExtent create(Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger end, bool hasLost) {
+      return new Extent(epochs, start, end, hasLost);
+    }
+    public static _IExtent create_Extent(Reference.Models.Compiled.Partition._IEpochs epochs, BigInteger start, BigInteger end, bool hasLost) {
+      return create(epochs, start, end, hasLost);
+    }
+    public bool is_Extent { get { return true; } }
+    public Reference.Models.Compiled.Partition._IEpochs dtor_epochs {
+      get {
+        return this._epochs;
+      }
+    }
+    public BigInteger dtor_start {
+      get {
+        return this._start;
+      }
+    }
+    public BigInteger dtor_end {
+      get {
+        return this._end;
+      }
+    }
+    public bool dtor_hasLost {
+      get {
+        return this._hasLost;
+      }
     }
   }
 
@@ -3296,17 +3612,19 @@ namespace Reference.Models.Compiled.Partition {
     BigInteger dtor_version { get; }
     Reference.Models.Compiled.Partition._IStored dtor_next { get; }
     Dafny.ISet<BigInteger> dtor_suspects { get; }
+    Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent> dtor_logs { get; }
     BigInteger dtor_minInSync { get; }
     bool dtor_mayBeUnclean { get; }
     Reference.Models.Compiled.Partition._IStored dtor_state { get; }
     BigInteger dtor_broker { get; }
     BigInteger dtor_epoch { get; }
+    bool dtor_hasLost { get; }
     _IDecision DowncastClone();
   }
   internal abstract class Decision : _IDecision {
     public Decision() {
     }
-    private static readonly Reference.Models.Compiled.Partition._IDecision theDefault = create_Write(BigInteger.Zero, Reference.Models.Compiled.Partition.Stored.Default(), Dafny.Set<BigInteger>.Empty, BigInteger.Zero, false);
+    private static readonly Reference.Models.Compiled.Partition._IDecision theDefault = create_Write(BigInteger.Zero, Reference.Models.Compiled.Partition.Stored.Default(), Dafny.Set<BigInteger>.Empty, Dafny.Map<BigInteger, Reference.Models.Compiled.Partition._IExtent>.Empty, BigInteger.Zero, false);
     public static Reference.Models.Compiled.Partition._IDecision Default() {
       return theDefault;
     }
@@ -3314,8 +3632,8 @@ namespace Reference.Models.Compiled.Partition {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Partition._IDecision> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IDecision create_Write(BigInteger version, Reference.Models.Compiled.Partition._IStored next, Dafny.ISet<BigInteger> suspects, BigInteger minInSync, bool mayBeUnclean) {
-      return new Decision_Write(version, next, suspects, minInSync, mayBeUnclean);
+    public static _IDecision create_Write(BigInteger version, Reference.Models.Compiled.Partition._IStored next, Dafny.ISet<BigInteger> suspects, Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent> logs, BigInteger minInSync, bool mayBeUnclean) {
+      return new Decision_Write(version, next, suspects, logs, minInSync, mayBeUnclean);
     }
     public static _IDecision create_Command(Reference.Models.Compiled.Partition._IStored state) {
       return new Decision_Command(state);
@@ -3323,8 +3641,8 @@ namespace Reference.Models.Compiled.Partition {
     public static _IDecision create_Dismiss(BigInteger broker, BigInteger epoch) {
       return new Decision_Dismiss(broker, epoch);
     }
-    public static _IDecision create_Readmit(BigInteger broker) {
-      return new Decision_Readmit(broker);
+    public static _IDecision create_Readmit(BigInteger broker, bool hasLost) {
+      return new Decision_Readmit(broker, hasLost);
     }
     public bool is_Write { get { return this is Decision_Write; } }
     public bool is_Command { get { return this is Decision_Command; } }
@@ -3346,6 +3664,12 @@ namespace Reference.Models.Compiled.Partition {
       get {
         var d = this;
         return ((Decision_Write)d)._suspects;
+      }
+    }
+    public Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent> dtor_logs {
+      get {
+        var d = this;
+        return ((Decision_Write)d)._logs;
       }
     }
     public BigInteger dtor_minInSync {
@@ -3379,28 +3703,36 @@ namespace Reference.Models.Compiled.Partition {
         return ((Decision_Dismiss)d)._epoch;
       }
     }
+    public bool dtor_hasLost {
+      get {
+        var d = this;
+        return ((Decision_Readmit)d)._hasLost;
+      }
+    }
     public abstract _IDecision DowncastClone();
   }
   internal class Decision_Write : Decision {
     public readonly BigInteger _version;
     public readonly Reference.Models.Compiled.Partition._IStored _next;
     public readonly Dafny.ISet<BigInteger> _suspects;
+    public readonly Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent> _logs;
     public readonly BigInteger _minInSync;
     public readonly bool _mayBeUnclean;
-    public Decision_Write(BigInteger version, Reference.Models.Compiled.Partition._IStored next, Dafny.ISet<BigInteger> suspects, BigInteger minInSync, bool mayBeUnclean) : base() {
+    public Decision_Write(BigInteger version, Reference.Models.Compiled.Partition._IStored next, Dafny.ISet<BigInteger> suspects, Dafny.IMap<BigInteger,Reference.Models.Compiled.Partition._IExtent> logs, BigInteger minInSync, bool mayBeUnclean) : base() {
       this._version = version;
       this._next = next;
       this._suspects = suspects;
+      this._logs = logs;
       this._minInSync = minInSync;
       this._mayBeUnclean = mayBeUnclean;
     }
     public override _IDecision DowncastClone() {
       if (this is _IDecision dt) { return dt; }
-      return new Decision_Write(_version, _next, _suspects, _minInSync, _mayBeUnclean);
+      return new Decision_Write(_version, _next, _suspects, _logs, _minInSync, _mayBeUnclean);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Partition.Decision_Write;
-      return oth != null && this._version == oth._version && object.Equals(this._next, oth._next) && object.Equals(this._suspects, oth._suspects) && this._minInSync == oth._minInSync && this._mayBeUnclean == oth._mayBeUnclean;
+      return oth != null && this._version == oth._version && object.Equals(this._next, oth._next) && object.Equals(this._suspects, oth._suspects) && object.Equals(this._logs, oth._logs) && this._minInSync == oth._minInSync && this._mayBeUnclean == oth._mayBeUnclean;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -3408,6 +3740,7 @@ namespace Reference.Models.Compiled.Partition {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._version));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._next));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._suspects));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._logs));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._minInSync));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._mayBeUnclean));
       return (int) hash;
@@ -3420,6 +3753,8 @@ namespace Reference.Models.Compiled.Partition {
       s += Dafny.Helpers.ToString(this._next);
       s += ", ";
       s += Dafny.Helpers.ToString(this._suspects);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._logs);
       s += ", ";
       s += Dafny.Helpers.ToString(this._minInSync);
       s += ", ";
@@ -3489,27 +3824,32 @@ namespace Reference.Models.Compiled.Partition {
   }
   internal class Decision_Readmit : Decision {
     public readonly BigInteger _broker;
-    public Decision_Readmit(BigInteger broker) : base() {
+    public readonly bool _hasLost;
+    public Decision_Readmit(BigInteger broker, bool hasLost) : base() {
       this._broker = broker;
+      this._hasLost = hasLost;
     }
     public override _IDecision DowncastClone() {
       if (this is _IDecision dt) { return dt; }
-      return new Decision_Readmit(_broker);
+      return new Decision_Readmit(_broker, _hasLost);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Partition.Decision_Readmit;
-      return oth != null && this._broker == oth._broker;
+      return oth != null && this._broker == oth._broker && this._hasLost == oth._hasLost;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 3;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._broker));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._hasLost));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Partition.Decision.Readmit";
       s += "(";
       s += Dafny.Helpers.ToString(this._broker);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._hasLost);
       s += ")";
       return s;
     }

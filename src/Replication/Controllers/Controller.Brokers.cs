@@ -166,11 +166,11 @@ public partial class Controller
         return Done(UpdateRegistration(s, cleared));
     }
 
-    /// <summary>New partitions may have waited for the end of the broker's report (CTRL-ELR-2).</summary>
+    /// <summary>New partitions may have waited for the end of the broker's report (CTRL-LEAD-2).</summary>
     private ControllerState UpdateRegistration(ControllerState s, RegisteredBroker broker)
     {
         var updated = s with { Brokers = s.Brokers.SetItem(broker.Id, broker) };
-        if (MayLackRecords(broker) || !MayLackRecords(s.Brokers[broker.Id])) return updated;
+        if (HasReport(broker) || !HasReport(s.Brokers[broker.Id])) return updated;
         var waiting = s.Partitions.Where(p => p.Value is { State: null, IsLoaded: true, IsWriting: false }
             && p.Value.Replicas.Contains(broker.Id));
         return updated with { ToCheck = s.ToCheck.Union(waiting.Select(p => p.Key)) };

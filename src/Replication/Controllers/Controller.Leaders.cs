@@ -78,31 +78,25 @@ public partial class Controller
         return FirstState(s, view) is { } first ? WithFirstElr(s, id, view, first) : null;
     }
 
-    /// <summary>Chooses the first leader and ISR of a new partition, or returns null if no replica is live. The live
-    /// replicas normally form the ISR, because there are no records to copy yet. A broker that may have lost data joins
-    /// the ISR only if no other broker can lead.</summary>
+    /// <summary>Chooses the first leader and ISR of a new partition. The live replicas form the ISR, because there are
+    /// no records to copy yet. Returns null if there are none, or while a replica's broker awaits its admission.
+    /// </summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
+        if (view.Replicas.Any(r => s.Brokers.TryGetValue(r, out var broker) && HasReport(broker))) return null;
         var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
         var staying = live.RemoveAll(s.ShuttingDown.Contains);
         if (!staying.IsEmpty) live = staying;
-        var settled = live.RemoveAll(r => MayLackRecords(s.Brokers[r]));
-        live = settled.IsEmpty ? [.. live.Take(1)] : settled;
         return live.IsEmpty ? null : new(live[0], LeaderEpoch.First, BrokerSet.Of(live), BrokerSet.Empty, s.Epoch, 0);
     }
 
     /// <summary>A first ISR below <c>min.insync.replicas</c> commits nothing, so all other replicas are eligible.
-    /// Returns null while one of them reports a loss, because it can be eligible only once that is cleared.</summary>
+    /// </summary>
     [Rule("CTRL-ELR-2")]
-    protected virtual PartitionState? WithFirstElr(
-        ControllerState s, PartitionId id, PartitionView view, PartitionState first)
-    {
-        var elr = NextElr(s, id, first.Leader, BrokerSet.Of(view.Replicas), BrokerSet.Empty, first.Isr);
-        if (elr.IsEmpty) return first;
-        var isReported = view.Replicas.Any(r => s.Brokers.TryGetValue(r, out var broker) && MayLackRecords(broker));
-        return isReported ? null : first with { Elr = elr };
-    }
+    protected virtual PartitionState WithFirstElr(
+        ControllerState s, PartitionId id, PartitionView view, PartitionState first) =>
+        first with { Elr = NextElr(s, id, first.Leader, BrokerSet.Of(view.Replicas), BrokerSet.Empty, first.Isr) };
 
     private PartitionState? NextState(ControllerState s, PartitionId id, PartitionView view, PartitionState current)
     {
@@ -112,6 +106,10 @@ public partial class Controller
             ? current.Leader
             : ElectLeader(s, id, view);
         var nextIsr = WithoutStranded(s, id, NextIsr(s, leader, isr), current.Leader, leader);
+        // An election in place of a restarted replica is clean only if the logs have decided it.
+        if (leader != BrokerId.None && !trusted.Restarted.IsEmpty && !isr.Contains(leader)
+            && !elr.Except(trusted.Restarted).Contains(leader))
+            elr = ChoiceFor(s, id, view).IsBestLog(leader) ? elr.Add(leader) : elr.Remove(leader);
         var nextElr = NextElr(s, id, leader, isr, elr, nextIsr);
         // The leader may be dead too, and then the restarted replicas are needed. If it is alive, it empties the ELR.
         if (isr.Contains(leader) && KnowsElr(s, leader)) nextElr = nextElr.Union(trusted.Restarted).Except(nextIsr);
@@ -133,7 +131,7 @@ public partial class Controller
         if (restarted.IsEmpty || leader == BrokerId.None) return restarted;
         var best = view.Extents.GetValueOrDefault(leader);
         var still = BrokerSet.Of(restarted.Intersection(elr)
-            .Where(r => best is null || view.Extents.GetValueOrDefault(r)?.Contains(best) != true));
+            .Where(r => best is null || view.Extents.GetValueOrDefault(r)?.IsSameAs(best) != true));
         var isUnmet = best is null ? leader == view.State!.Leader : !view.Replicas.All(view.Extents.ContainsKey);
         return isUnmet && restarted.Contains(leader) && isr.Count == 1 && elr.IsEmpty && view.Replicas.Length > 1
             ? still.Add(leader)

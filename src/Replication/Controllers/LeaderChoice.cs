@@ -70,6 +70,9 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
             >= Math.Min(MinInSync, candidates.Count);
     }
 
+    /// <summary>Returns whether enough reports speak for a replica, so that its election loses nothing.</summary>
+    public bool IsBestLog(BrokerId replica) => HasEnoughReports() && BestReported() == replica && !Logs[replica].HasGap;
+
     /// <summary>Returns a live replica that has run ever since it had all committed records.</summary>
     [Rule("CTRL-LEAD-4")]
     private BrokerId? Unbroken()
@@ -98,15 +101,16 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
     [Rule("CTRL-LEAD-12")]
     private BrokerId? BestReported()
     {
-        var (witnesses, logs) = (Witnesses(), Logs);
+        var (witnesses, reporting, logs) = (Witnesses(), Reporting, Logs);
         if (witnesses.IsEmpty) return null;
         var best = witnesses.MaxBy(r => (
             witnesses.All(other => logs[r].HasCommittedOf(logs[other])),
+            reporting.Count(other => logs[r].HasCommittedOf(logs[other])),
             witnesses.All(other => logs[r].Contains(logs[other])) ? logs[r].Start : -1,
             logs[r].Recency));
         // Two witnesses include an intact one, so a longer log elsewhere is only an uncommitted tail.
         var isSure = witnesses.Length > 1 && !State.Restarted.IsEmpty;
-        return Reporting.Where(r => logs[r].IsAheadOf(logs[best]) && !(isSure && logs[best].HasCommittedOf(logs[r])))
+        return reporting.Where(r => logs[r].IsAheadOf(logs[best]) && !(isSure && logs[best].HasCommittedOf(logs[r])))
             .DefaultIfEmpty(best).MaxBy(r => logs[r].Recency);
     }
 

@@ -43,6 +43,8 @@ internal sealed partial record LogExtent(
         (other.Start >= LostBelow || other.Start == other.End) && other.End <= End
         && (other.End <= Math.Max(Start, other.Start) || Epochs.TruncateTo(other.End).Last == other.LastEpoch);
 
+    public bool IsSameAs(LogExtent other) => End == other.End && Contains(other);
+
     /// <summary>Returns whether this log has all that another replica knows to be committed.</summary>
     public bool HasCommittedOf(LogExtent other) =>
         Contains(other with { End = Math.Max(other.Start, other.Committed) });

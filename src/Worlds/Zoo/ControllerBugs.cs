@@ -93,7 +93,7 @@ public class OldEphemeralTakenForOwn(RegistrarSettings settings) : Registrar(set
 /// committed without them. If the leader then loses its disk, the partition never gets another.</summary>
 internal class NewPartitionWithoutElr(ControllerSettings settings) : Controller(settings), IModelExempt
 {
-    protected override PartitionState? WithFirstElr(
+    protected override PartitionState WithFirstElr(
         ControllerState s, PartitionId id, PartitionView view, PartitionState first) => first;
 }
 

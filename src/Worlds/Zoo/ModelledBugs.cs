@@ -12,9 +12,9 @@ namespace Reference.Worlds.Zoo;
 internal static class ModelledBugs
 {
     /// <summary>These bugs only cost progress about which nothing is proved: under slow disks, in a reconfig or in
-    /// a transaction. R8 is allowed because the proof assumes that all servers have the same founders, and E36, E37 and
-    /// G5 because the proofs know no disk that is older without a sign.</summary>
-    public static ImmutableArray<string> Safe { get; } = ["C21", "E36", "E37", "F7", "G5", "R7", "R8"];
+    /// a transaction. R8 is allowed because the proof assumes that all servers have the same founders, and G5
+    /// because the proof of ZAB knows no disk that comes back older.</summary>
+    public static ImmutableArray<string> Safe { get; } = ["C21", "F7", "G5", "R7", "R8"];
 
     /// <summary>These bugs of replicas and controllers lose no committed record. They cost disk space, or a
     /// kind of progress about which nothing is proved.</summary>

@@ -20,6 +20,7 @@ public class PartitionJudgeTests
     [InlineData("E3", "IsNotOvertaken"), InlineData("E13", "RegistrationIsOwn"), InlineData("E15", "IsForThisLife")]
     [InlineData("E14", "ControllerWasElected"), InlineData("E16", "ReportsItsLosses")]
     [InlineData("D18", "NotesTheFetch"), InlineData("E23", "ElectsAtOnce")]
+    [InlineData("E36", "SuspectHasLeft"), InlineData("E37", "ControllerKeepsEnough")]
     public void The_proved_model_names_the_condition_that_a_known_bug_violates(string id, string guard)
     {
         var found = ZooBugs.Find(id)!.JudgedByModel()!.Search(1, Effort.Default with { Workers = 1 }).Found;
@@ -86,12 +87,50 @@ public class PartitionJudgeTests
         Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-replica")
             .Unguarded(new(Reference.Checking.Rules.Correct, [])).Simulate(1150763216, 20, stepsPerRun: 1000).Found);
 
+    [Fact, Trait("Rule", "CTRL-LEAD-12")]
+    public void The_model_allows_the_election_of_a_log_that_was_compared_but_not_electable() => Assert.Null(
+        Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-disks")
+            .Unguarded(new(Reference.Checking.Rules.Correct, [])).Simulate(408578588, 20, stepsPerRun: 1000).Found);
+
+    [Fact, Trait("Rule", "CTRL-LEAD-12")]
+    public void The_model_refuses_the_election_of_a_shorter_log() => Assert.Contains("ComparesLogs",
+        Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-disks")
+            .Unguarded(
+                new(Reference.Checking.Rules.Correct.With(typeof(ElectsAShorterLog)), [PartitionJudge.Invariant]))
+            .Simulate(1, 20, stepsPerRun: 1000).Found?.Broken.Facts);
+
+    [Fact, Trait("Rule", "REPL-ACK-4")]
+    public void The_model_refuses_a_commit_of_records_that_the_leader_has_not_flushed()
+    {
+        var state = Leader([new(1), new(2)]);
+        state = state with
+        {
+            Settings = state.Settings with { Acknowledges = AcknowledgementPoint.Flushed },
+            Log = state.Log with { Flushed = 0 },
+        };
+        var input = Fetch(2, 5);
+        Assert.Null(PartitionJudge.Refuses(Given.Rules, state, input, state.Take(input)));
+
+        var wrong = new CountsUnflushed(new(1)).Take(state, input);
+        Assert.Contains("LeaderHasFlushed", $"{PartitionJudge.Refuses(Given.Rules, state, input, wrong)}");
+    }
+
     private static Finding? Walk(Func<BrokerId, Replica> core, ImmutableArray<string> checks) =>
         SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(core, checks), 1, 200).Found;
 
     public class ServesSuspects(C.ControllerSettings settings) : C.Controller(settings)
     {
         protected override bool MayServe(C.RegisteredBroker broker) => true;
+    }
+
+    public class ElectsAShorterLog(C.ControllerSettings settings) : C.Controller(settings)
+    {
+        protected override BrokerId ElectLeader(C.ControllerState s, PartitionId id, C.PartitionView view)
+        {
+            var (best, logs) = (base.ElectLeader(s, id, view), view.Extents);
+            return view.State!.Restarted.FirstOrDefault(r => logs.ContainsKey(r) && logs.ContainsKey(best)
+                && logs[r].End < logs[best].End && logs[best].Contains(logs[r]), best);
+        }
     }
 
     public class BelievesItsPlans(C.ControllerSettings settings) : C.Controller(settings)
@@ -122,6 +161,11 @@ public class PartitionJudgeTests
     private sealed class ForgetsTheEligible(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
     {
         protected override BrokerSet ElrFor(ReplicaState s, BrokerSet isr) => [];
+    }
+
+    private sealed class CountsUnflushed(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    {
+        protected override long AcknowledgedEnd(ReplicaState s) => s.Log.End;
     }
 
     private sealed class TrustsUncomparedLogs(BrokerId me) : Replica(me, ReplicaSetup.LagMs)

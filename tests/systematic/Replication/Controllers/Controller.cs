@@ -516,10 +516,9 @@ public partial class ControllerTests
     }
 
     [Theory, Trait("Rule", "CTRL-LEAD-2")]
-    [InlineData(new[] { 3, 2, 1 }, "leader 1 epoch 0 isr [1] controller 1 v0")]
-    [InlineData(new[] { 3, 2 }, "leader 3 epoch 0 isr [3] controller 1 v0")]
-    public void A_broker_that_may_have_lost_data_joins_a_new_partitions_isr_only_if_it_must_lead(
-        int[] replicas, string expected)
+    [InlineData(new[] { 3, 2, 1 }, "leader 3 epoch 0 isr [1,2,3] controller 1 v0")]
+    [InlineData(new[] { 3, 2 }, "leader 3 epoch 0 isr [2,3] controller 1 v0")]
+    public void A_new_partition_waits_until_its_brokers_loss_reports_are_cleared(int[] replicas, string expected)
     {
         var cluster = Started();
         KillAndExpire(cluster, Two);

@@ -94,6 +94,31 @@ public class LeaderChoiceTests
         Assert.Equal(leader, State.Leader.Value);
     }
 
+    [Fact, Trait("Rule", "CTRL-LEAD-12")]
+    public void The_high_watermark_of_a_replica_outside_the_ISR_decides_between_logs_that_fork()
+    {
+        StopAll(minInSync: 2, isr: [A, B]);
+
+        Start(C, "0 60 60 0@0");
+        Start(A, "0 0 55 0@0 1@50");
+        Start(B, "0 0 90 0@0");
+
+        Assert.Equal(B, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-ELR-1")]
+    public void A_witness_stays_eligible_when_a_longer_log_from_outside_the_ISR_is_elected()
+    {
+        StopAll(minInSync: 2, isr: [A, B]);
+        _cluster.Nodes[B].Log = LogOf("0 0 0") with { IsIncomplete = true };
+        _cluster.Start(B, lost: new([Operator.T0]), reportsRestart: true);
+
+        Start(A, "0 0 90 0@0");
+        Start(C, "0 0 100 0@0");
+
+        Assert.Equal((C, BrokerSet.Of([A]), BrokerSet.Of([A])), (State.Leader, State.Elr, State.Restarted));
+    }
+
     [Fact, Trait("Rule", "CTRL-REBOOT-5")]
     public void An_eligible_replica_succeeds_a_dead_leader_at_once_unless_it_has_restarted()
     {
