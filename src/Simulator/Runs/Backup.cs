@@ -29,6 +29,16 @@ internal sealed class Backup
             : isLogEndFirst && path.EndsWith(StorageNames.LogEnd, StringComparison.Ordinal) ? 1 : 2;
     }
 
+    /// <summary>Copies all files at one moment, as a snapshot of the disk does, so that a broker sees no sign of a
+    /// restore. The ensemble's files have one, because a voter needs that (ZAB-VOTE-6).</summary>
+    public static Backup Snapshot(ServerMachine server)
+    {
+        var (backup, disk) = (new Backup(), server.Disk);
+        backup._files[server] = disk.Files.ToDictionary(path => path,
+            path => new CopiedFile(disk.BytesOf(path), disk.Find(path).ModifiedMs, IsMetadata(server, path)));
+        return backup;
+    }
+
     /// <summary>Replaces a stopped server's partition logs and metadata with those from backups. A null backup leaves
     /// that part as it is.</summary>
     public static void Restore(ServerMachine server, Backup? records, Backup? metadata)

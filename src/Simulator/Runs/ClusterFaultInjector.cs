@@ -15,7 +15,7 @@ internal sealed class ClusterFaultInjector(ClusterSimulation run)
     private const int CueMs = 2000, MaxCrawlMs = 4000, CorruptMs = 12_000, TrapsAloneMs = 45_000;
     private const int CrashesAgainOneIn = 4;
 
-    private readonly List<(ServerMachine Server, bool IsReal)> _lostData = [];
+    private readonly List<ServerMachine> _lostData = [];
     private readonly List<ServerMachine> _faulty = [];
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
@@ -36,7 +36,7 @@ internal sealed class ClusterFaultInjector(ClusterSimulation run)
     /// because a call failed counts until it has restarted. An ensemble server that has lost its disk counts until it
     /// has its vote back, because it is part of no quorum before that.</summary>
     public bool IsSurvivable => _faulty.Union(run.Servers.Where(server => server is { IsBroker: true, Process: null }))
-        .Union(_lostData.Select(lost => lost.Server).Where(lost => lost.IsInEnsemble && !run.Ensemble.HasVote(lost.Id)))
+        .Union(_lostData.Where(lost => lost.IsInEnsemble && !run.Ensemble.HasVote(lost.Id)))
         .CountBy(server => server.IsBroker).All(kind => kind.Value <= 1);
 
     /// <summary>Tells the fault injector that the cluster has recovered from all data losses. Between two calls, the
@@ -68,7 +68,7 @@ internal sealed class ClusterFaultInjector(ClusterSimulation run)
     {
         if (procedures is not [var first, ..]) return;
         var (server, earlier) = (run.ServerOn(first.Machine), _lostData.Count);
-        _lostData.Add((server, IsReal: true));
+        _lostData.Add(server);
         // A loss that is admitted during this wait may happen only after it.
         if (earlier > 0 && await run.AwaitRecovery()) _lostData.RemoveRange(0, earlier);
         foreach (var fault in procedures) await run.Operator.PerformAsync(fault.Procedure!.Value, server);
@@ -173,12 +173,9 @@ internal sealed class ClusterFaultInjector(ClusterSimulation run)
         if (run.Plan.Mix is { HasOperator: true } && kind is FaultKind.EmptyDisk or FaultKind.RottenDisk) return false;
         var losesData = kind is FaultKind.EmptyDisk or FaultKind.RottenDisk
             || (kind == FaultKind.PowerLoss && server.IsBroker && !run.Plan.BrokersFlush);
-        // After a power failure, a broker reports possible data loss even if it had flushed everything. If another
-        // broker has really lost data too, no replica is trusted, and the controller waits for an operator.
-        if (!losesData && !(kind == FaultKind.PowerLoss && server.IsBroker)) return true;
-        if (_lostData.Any(other => other.Server != server && other.Server.IsBroker == server.IsBroker
-            && (other.IsReal || losesData))) return false;
-        _lostData.Add((server, losesData));
+        if (!losesData) return true;
+        if (_lostData.Any(other => other != server && other.IsBroker == server.IsBroker)) return false;
+        _lostData.Add(server);
         return true;
     }
 

@@ -77,24 +77,6 @@ internal sealed partial class RecoveryDrill
     }
 
     /// <summary>
-    /// Restores one broker from an old backup. The other brokers are intact, so no record may be lost.
-    /// </summary>
-    private async Task RestoreOneBrokerAsync()
-    {
-        var broker = Operator.Shuffled(run.Brokers)[0];
-        ServerMachine[] resting = Random.Next(2) == 0 ? [broker] : [];
-        await StopAsync(resting, "takes a backup");
-        var backup = await Backup.TakeAsync([broker], Random);
-        Start(resting);
-        await AgeBackupAsync();
-        await AwaitHealthAsync();
-        ServerMachine[] stopped = Random.Next(2) == 0 ? [broker] : [.. run.Brokers];
-        await StopAsync(stopped, $"restores {broker.Name}");
-        Backup.Restore(broker, backup, metadata: null);
-        await StartInTurnAsync(stopped);
-    }
-
-    /// <summary>
     /// Deletes the oldest log segments of some brokers. If one replica still has all remaining records, the cluster
     /// must serve them all. Otherwise it need only serve those from the highest log start offset on.
     /// </summary>

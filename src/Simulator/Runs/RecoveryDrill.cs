@@ -63,6 +63,7 @@ internal sealed partial class RecoveryDrill(ClusterSimulation run, ClusterAccess
         foreach (var broker in run.Brokers)
             await AskAsync(admin => admin.AlterBrokerAsync(broker.Id,
                 [new() { Name = "max.connections.per.ip", Operation = DeleteSetting }]));
+        _withoutTopic = run.Brokers.ToDictionary(broker => broker, Backup.Snapshot);
         if (HasBrokers) await CreateTopicAsync(RecoveryDrillClients.Name, RecoveryDrillClients.Partitions);
     }
 

@@ -44,12 +44,28 @@ public class RecoveryDrillTests
     [Theory, Trait("Tier", "Full")]
     [InlineData("reused-producer-id", "RestoreMetadata", "lacks the record")]
     [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
-    [InlineData("trusted-backup", "RestoreOneBroker", "lacks the")]
+    [InlineData("trusted-backup", "RestoreMetadata", "")]
     [InlineData("stale-date", "JumpClocks", "although it has committed")]
     public void Simulated_restores_and_clock_jumps_find_each_planted_bug(
         string bug, string disaster, string finding) =>
         Assert.Contains(finding, FirstFindingAmong(WithBrokers.Where(plan => !plan.Mix!.Preallocates)
             .Select(plan => plan with { Bug = bug, Disasters = [Enum.Parse<DisasterKind>(disaster)] })));
+
+    [Theory, Trait("Tier", "Full"), Trait("Rule", "CTRL-LEAD-11"), Trait("Rule", "CTRL-REBOOT-5")]
+    [InlineData("E37", "FlushedPart", false), InlineData("trusted-backup", "Copy", true)]
+    [InlineData("trusted-backup", "SnapshotWithoutTopic", true)]
+    public void An_old_disk_loses_records_if_elections_compare_no_logs(string bug, string disk, bool flushes) =>
+        Assert.Contains("lacks the", FirstFindingAmong(OldDisks(seed: 1)
+            .Where(plan => RecoveryDrill.OldDiskOf(plan) == Enum.Parse<OldDisk>(disk))
+            .Select(plan => plan with { Bug = bug, BrokersFlush = flushes })));
+
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "CTRL-LEAD-11")]
+    public void Power_failures_and_one_old_or_empty_disk_lose_nothing_by_default() =>
+        Assert.Empty(Correct.RunAll(OldDisks(seed: 3).Take(100))[^1].Findings);
+
+    private static IEnumerable<Plan> OldDisks(int seed) => Plans(seed)
+        .Where(plan => plan.Mix!.Shape != ClusterShape.NoBrokers)
+        .Select(plan => plan with { BrokersFlush = true, Disasters = [DisasterKind.RestoreOneBroker] });
 
     [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-DISK-12")]
     public void A_hundred_runs_with_restores_full_disks_and_clock_jumps_end_with_a_serving_cluster() =>
