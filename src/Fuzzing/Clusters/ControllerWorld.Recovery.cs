@@ -91,6 +91,8 @@ public sealed partial class ControllerWorld
             Require("CTRL-LIVE-10", "a registered broker deletes the log of a partition that has moved away", _wasDenied
                 || HeardTopics.Except(_doomed).All(topic =>
                     !HeardAssignment(topic)!.Leftovers.Values.Any(left => left.Contains(id))));
+            Require("CTRL-MOVE-5", "a replica counts all the others once their move has ended", !KeptPartitions()
+                .Any(p => p.Replicas.Contains(id) && broker.Growing.Contains(p.Id) && MoveOf(p.Id) is null));
             Require("CTRL-DOUBT-2", "a broker that has refused a connection is asked again", IsLive(id));
             Require("CTRL-SHUTDOWN-1", "a broker's replicas run, unless it is stopping and they are outside the ISR",
                 KeptPartitions().Where(p => p.Replicas.Contains(id) && p.State is not null)

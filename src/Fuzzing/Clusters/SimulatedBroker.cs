@@ -26,6 +26,9 @@ internal sealed record SimulatedBroker
     /// <summary>The replicas whose last command was to stop.</summary>
     public ImmutableHashSet<PartitionId> Stopped { get; private init; } = [];
 
+    /// <summary>The partitions whose last role said that a move is adding replicas.</summary>
+    public ImmutableHashSet<PartitionId> Growing { get; private init; } = [];
+
     /// <summary>Whether an operator must restart this broker, because the broker couldn't carry out a StopReplica
     /// request from the controller.</summary>
     public bool NeedsRestart { get; init; }
@@ -34,8 +37,15 @@ internal sealed record SimulatedBroker
     {
         var ids = CommandsIn(request).Select(command => command.Key);
         var stopped = request is StopReplica ? Stopped.Union(ids) : Stopped.Except(ids);
+        var growing = Growing.Except(ids)
+            .Union((request as LeaderAndIsr)?.Partitions.Where(p => !p.Adding.IsEmpty).Select(p => p.Partition) ?? []);
         if (request is not UpdateMetadata update)
-            return this with { Commands = Commands.SetItems(CommandsIn(request)), Stopped = stopped };
+            return this with
+            {
+                Commands = Commands.SetItems(CommandsIn(request)),
+                Stopped = stopped,
+                Growing = growing,
+            };
 
         var cache = fence.ReplacesAll(Seen, update) ? Cache.Clear() : Cache;
         foreach (var order in update.Partitions)

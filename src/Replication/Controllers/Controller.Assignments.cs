@@ -56,7 +56,9 @@ public partial class Controller
             if (entry is not null && (wish is not null || after.Move is null)) ended = ended.Add(id);
             if (wish is not null) granted = granted.Add(wish);
             if (!after.IsSameAs(before)) placed = placed.Add((id.Partition, after));
-            if (!after.Replicas.SequenceEqual(before.Replicas)) moved = moved.Add(id);
+            // The end of a move changes no replica if it only adds some, but their leader must count them from now on.
+            if (!after.Replicas.SequenceEqual(before.Replicas) || (before.Move is not null && after.Move is null))
+                moved = moved.Add(id);
         }
         if (assignment.Id == topic.Id && placed.IsEmpty && granted.IsEmpty && ended.IsEmpty)
             return Done(due.All(id => IsAtRest(s, id)) ? settled : s);

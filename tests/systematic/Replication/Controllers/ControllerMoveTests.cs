@@ -23,6 +23,17 @@ public class ControllerMoveTests
         cluster.AssertHealed();
     }
 
+    [Fact, Trait("Rule", "CTRL-MOVE-5"), Trait("Rule", "REPL-ACK-6")]
+    public void A_leader_learns_of_the_end_of_a_reassignment_that_only_adds_replicas()
+    {
+        var cluster = WithTopic(1);
+        Assert.Equal(ErrorCode.None, cluster.Move(1, 2, 3));
+
+        cluster.SetIsr(1, 2, 3);
+
+        Assert.StartsWith("leader 1 epoch 2 isr [1,2,3]", $"{cluster.Nodes[new(1)].Replicas[T0]}");
+    }
+
     [Theory, Trait("Rule", "CTRL-MOVE-3")]
     [InlineData("0:[2,1]", 2, 1)]
     [InlineData("0:[2]", 2)]
