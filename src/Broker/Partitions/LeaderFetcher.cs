@@ -254,7 +254,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private async Task FetchAsync(KafkaConnection connection)
     {
         Task newRequest;
-        var mustPollAgain = _storing.HasLate;       // read first, because one may stop being late at any time
+        var lateMs = _storing.PollMs;       // read first, because one may stop being late at any time
         lock (_gate)
         {
             foreach (var id in _changed) _inFlight.Set(id, _fetches.TryGetValue(id, out var fetch) ? fetch : null);
@@ -275,7 +275,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         var version = VersionFor(connection);
         _session.UsesIds = version >= PendingFetch.FirstVersionWithIds;
         _session.IsQuiet = host.Clock.NowMs >= _quietFromMs;
-        var waitMs = Math.Min(pauseMs, mustPollAgain ? PreemptAfterMs : HasMany() ? WaitOfManyMs : int.MaxValue);
+        var waitMs = Math.Min(pauseMs, lateMs ?? (HasMany() ? WaitOfManyMs : int.MaxValue));
         if (_shortPolls > 0) (waitMs, _shortPolls) = (Math.Min(waitMs, PreemptAfterMs), _shortPolls - 1);
         else _patienceMs = PreemptShortAfterMs;
         var request = _session.NextRequest(host.Settings, cluster.RoleEpoch, _inFlight.All, _inFlight.Touched, waitMs);

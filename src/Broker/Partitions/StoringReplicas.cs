@@ -8,12 +8,19 @@ namespace Reference.Broker.Partitions;
 [Rule("REPL-FETCH-8")]
 internal sealed class StoringReplicas(HostedPartitions host, int patienceMs)
 {
+    private const int DelayShare = 10;
+    private const long Never = long.MaxValue;
+
     private readonly HashSet<PartitionId> _awaited = [], _late = [];
     private Round? _round;      // null unless a request waits
-    private volatile bool _hasLate;
+    private long _lateSinceMs = Never;
 
-    /// <summary>Whether a replica is still storing, but no request waits for it. Any thread may ask.</summary>
-    public bool HasLate => _hasLate;
+    /// <summary>While a replica is still storing but no request waits for it, how long the leader may hold a poll. The
+    /// replica's acknowledgement waits behind that poll, so it is a small share of the time that storing has taken. Any
+    /// thread may ask.</summary>
+    public int? PollMs => Volatile.Read(ref _lateSinceMs) is not Never and var since
+        ? (int)Math.Min((patienceMs + host.Clock.NowMs - since) / DelayShare, patienceMs)
+        : null;
 
     /// <summary>Delivers a response on the event loop, and completes when the next request may leave. The caller then
     /// continues on the loop's thread, which saves a thread switch.</summary>
@@ -35,7 +42,7 @@ internal sealed class StoringReplicas(HostedPartitions host, int patienceMs)
     /// <summary>Notes that a replica has made its next request, or won't make one.</summary>
     public void Remove(PartitionId id)
     {
-        if (_late.Remove(id)) _hasLate = _late.Count > 0;
+        if (_late.Remove(id)) NoteLate();
         if (_awaited.Remove(id) && _awaited.Count == 0) EndRound();
     }
 
@@ -51,9 +58,13 @@ internal sealed class StoringReplicas(HostedPartitions host, int patienceMs)
         // In .NET 11.0, UnionWith of another HashSet can throw if Remove has emptied the target.
         foreach (var id in _awaited) _late.Add(id);
         _awaited.Clear();
-        (_round, _hasLate, round.IsCompleted) = (null, _late.Count > 0, true);
+        (_round, round.IsCompleted) = (null, true);
+        NoteLate();
         host.WhenBatchDone(round.Ended.SetResult);
     }
+
+    private void NoteLate() =>
+        Volatile.Write(ref _lateSinceMs, _late.Count == 0 ? Never : Math.Min(_lateSinceMs, host.Clock.NowMs));
 
     private sealed class Round(StoringReplicas replicas) : IDelayedRequest
     {

@@ -44,7 +44,7 @@ public class RecoveryDrillTests
     [Theory, Trait("Tier", "Full")]
     [InlineData("reused-producer-id", "RestoreMetadata", "lacks the record")]
     [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
-    [InlineData("trusted-backup", "RestoreMetadata", "")]
+    [InlineData("trusted-backup", "RestoreMetadata", "lacks the")]
     [InlineData("stale-date", "JumpClocks", "although it has committed")]
     public void Simulated_restores_and_clock_jumps_find_each_planted_bug(
         string bug, string disaster, string finding) =>

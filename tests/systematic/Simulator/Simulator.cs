@@ -62,9 +62,9 @@ public class SimulatorTests
         Assert.Equal([Assumption.NoDeletedTopic], run.Theorems.Partitions.Outside.Keys);
     }
 
-    [Fact, Trait("Tier", "Full")]
-    public void A_follower_acknowledges_promptly_after_a_slow_flush() =>
-        Assert.Empty(Correct.Run(new(1, 0, BrokersFlush: true, []) { DiskSlownessMs = 60 }).Findings);
+    [Theory, InlineData(20), InlineData(44), InlineData(60), Trait("Tier", "Full"), Trait("Rule", "REPL-FETCH-8")]
+    public void A_follower_acknowledges_promptly_after_a_slow_flush(int ms) =>
+        Assert.Empty(Correct.Run(new(1, 0, BrokersFlush: true, []) { DiskSlownessMs = ms }).Findings);
 
     [Fact, Trait("Tier", "Full")]
     public void A_broker_recovers_from_a_flipped_bit() =>
