@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Partition.dfy has the SHA-256 16ECAD4239954F99D4350E42564E61435BE6EF64BB895822C68D263E5DB48EEB
+// Partition.dfy has the SHA-256 B8E1FC76B2ECD29EDAA77F5A157CC6473DC8F6A449F4CDFA61EA28AF2982DF9E
 namespace Reference.Models.Compiled.Partition {
 
   internal partial class __default {

@@ -87,12 +87,12 @@ public class PartitionJudgeTests
         Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-replica")
             .Unguarded(new(Reference.Checking.Rules.Correct, [])).Simulate(1150763216, 20, stepsPerRun: 1000).Found);
 
-    [Fact, Trait("Rule", "CTRL-LEAD-12")]
+    [Fact, Trait("Rule", "CTRL-LEAD-12"), Trait("Tier", "Full")]
     public void The_model_allows_the_election_of_a_log_that_was_compared_but_not_electable() => Assert.Null(
         Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-disks")
             .Unguarded(new(Reference.Checking.Rules.Correct, [])).Simulate(408578588, 20, stepsPerRun: 1000).Found);
 
-    [Fact, Trait("Rule", "CTRL-LEAD-12")]
+    [Fact, Trait("Rule", "CTRL-LEAD-12"), Trait("Tier", "Full")]
     public void The_model_refuses_the_election_of_a_shorter_log() => Assert.Contains("ComparesLogs",
         Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-disks")
             .Unguarded(
@@ -128,7 +128,8 @@ public class PartitionJudgeTests
         protected override BrokerId ElectLeader(C.ControllerState s, PartitionId id, C.PartitionView view)
         {
             var (best, logs) = (base.ElectLeader(s, id, view), view.Extents);
-            return view.State!.Restarted.FirstOrDefault(r => logs.ContainsKey(r) && logs.ContainsKey(best)
+            return view.State!.Restarted.FirstOrDefault(r => logs.Count == 2 && logs.ContainsKey(r)
+                && view.State.Restarted.Contains(best) && logs.ContainsKey(best)
                 && logs[r].End < logs[best].End && logs[best].Contains(logs[r]), best);
         }
     }
