@@ -173,11 +173,11 @@ public abstract class ConfiguredCluster : IAsyncLifetime
         Until(async () => (await Describe(broker, topic)).Partitions is [var first, ..] && first.LeaderId == leader);
 
     private protected static async Task<ProducePartitionResult> Produce(
-        KafkaConnection leader, string topic, byte[] batch)
+        KafkaConnection leader, string topic, byte[] batch, short acks = -1)
     {
         var request = new ProduceRequest
         {
-            Acks = -1,
+            Acks = acks,
             TimeoutMs = (int)Limit.TotalMilliseconds,
             Topics = [new() { Name = topic, Partitions = [new() { Records = new(batch) }] }],
         };

@@ -122,6 +122,9 @@ public sealed class OldDiskTests : ConfiguredCluster
         var ran = await Clients.Installed.Run(Commands.ClusterProcess.OwnProgram, "",
             command.Replace("HOST:PORT", $"127.0.0.1:{PortOf(1)}").Split(' '));
         Assert.Equal(0, ran.ExitCode);
+        // Until the leader appends, the better log would take over (CTRL-LEAD-13).
+        await Until(async () =>
+            (await Produce(first, "t", Batches.Of(0, 0, Clock.WallMs, "new"), acks: 1)).Error == ErrorCode.None);
 
         FaultyDisk second = null!;
         DiskOf = (_, disk) => second = new(disk) { Space = (1 << 20, DiskReserve.SizeOn(1 << 20)) };
@@ -130,7 +133,7 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.Empty(Directory.GetFiles(Folder.At("2"), "*.set-*"));
         Assert.True(SegmentOf(2).Length > SegmentOf(1).Length);
         second.Space = null;
-        await Write(await LeaderWithIsrOf(2), 10, 11);
+        await Write(await LeaderWithIsrOf(2), 11, 12);
 
         var file = Assert.Single(Directory.GetFiles(Folder.At("2"), "*.set-aside"));
         var dumped = new StringWriter();

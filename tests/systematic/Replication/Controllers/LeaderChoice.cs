@@ -197,6 +197,21 @@ public class LeaderChoiceTests
         Assert.Equal(B, State.Leader);
     }
 
+    [Fact, Trait("Rule", "CTRL-LEAD-13")]
+    public void A_better_log_takes_over_after_an_unclean_election_whose_leader_has_appended_nothing()
+    {
+        StopAll(minInSync: 2);
+        Start(A, "0 10 10 0@0");
+        _cluster.Call(call => new HoldElections(call, [], All: true, Unclean: true, 30_000));
+        _cluster.Run();
+        Assert.Equal(A, State.Leader);
+
+        Start(B, "0 100 100 0@0");
+        EndWait();
+
+        Assert.Equal(B, State.Leader);
+    }
+
     private void Create(int minInSync)
     {
         _cluster.StartAll();
