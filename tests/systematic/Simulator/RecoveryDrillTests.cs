@@ -51,7 +51,7 @@ public class RecoveryDrillTests
         Assert.Contains(finding, FirstFindingAmong(WithBrokers.Where(plan => !plan.Mix!.Preallocates)
             .Select(plan => plan with { Bug = bug, Disasters = [Enum.Parse<DisasterKind>(disaster)] })));
 
-    [Theory, Trait("Tier", "Full"), Trait("Rule", "CTRL-LEAD-11"), Trait("Rule", "CTRL-REBOOT-5")]
+    [Theory, Trait("Tier", "Nightly"), Trait("Rule", "CTRL-LEAD-11"), Trait("Rule", "CTRL-REBOOT-5")]
     [InlineData("E37", "FlushedPart", false), InlineData("trusted-backup", "Copy", true)]
     [InlineData("trusted-backup", "SnapshotWithoutTopic", true)]
     public void An_old_disk_loses_records_if_elections_compare_no_logs(string bug, string disk, bool flushes) =>
