@@ -141,9 +141,10 @@ public sealed partial class ControllerWorld
                 next.Leftovers.GetValueOrDefault(number, []));
             var undeleted = old!.Leftovers.GetValueOrDefault(number, []).Where(r => !_deleted.Contains((p.Id, r)));
             CheckMove(p, replicas, next.Moves.GetValueOrDefault(number));
-            Require("CTRL-MOVE-5", "new replicas get a new leader epoch in the same write", p.State is null
-                || replicas.SequenceEqual(p.Replicas)
-                || write.Operations.Any(o => o.Key == MetadataKey.Partition(p.Id)));
+            var ends = old.Moves.ContainsKey(number) && !next.Moves.ContainsKey(number);
+            Require("CTRL-MOVE-5", "only new replicas and a move's end get a new leader epoch, in the same write",
+                p.State is null || (ends || !replicas.SequenceEqual(p.Replicas))
+                    == write.Operations.Any(o => o.Key == MetadataKey.Partition(p.Id)));
             Require("CTRL-MOVE-6", "a former replica is remembered until it has deleted its log",
                 gone.Concat(undeleted).Except(replicas).All(leftovers.Contains) && !leftovers.Any(replicas.Contains));
             _deleted = _deleted.Except(gone.Select(broker => (p.Id, broker)));
