@@ -11,7 +11,25 @@ internal sealed class TemporaryFolder : IDisposable
     /// now.</summary>
     public TemporaryFolder Copy()
     {
-        var copy = new TemporaryFolder();
+        while (true)
+        {
+            var copy = new TemporaryFolder();
+            try
+            {
+                CopyTo(copy);
+                return copy;
+            }
+            catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException
+                && Directory.Exists(Path))
+            {
+                // The server has deleted or renamed a listed file, so the list is out of date.
+                Directory.Delete(copy.Path, recursive: true);
+            }
+        }
+    }
+
+    private void CopyTo(TemporaryFolder copy)
+    {
         foreach (var file in Directory.EnumerateFiles(Path, "*", SearchOption.AllDirectories))
         {
             var to = copy.At(System.IO.Path.GetRelativePath(Path, file));
@@ -22,7 +40,6 @@ internal sealed class TemporaryFolder : IDisposable
             // With the original's time, a server would take the file for a restored one.
             File.SetLastWriteTimeUtc(to, DateTime.UtcNow);
         }
-        return copy;
     }
 
     public void Dispose()
