@@ -25,7 +25,7 @@ public sealed partial class AdminClient
             .ToDictionary());
     }
 
-    /// <summary>Does what <see cref="OffsetAsync"/> does, for many partitions.</summary>
+    /// <summary>Does what <see cref="OffsetAsync(string, int, long)"/> does, for many partitions.</summary>
     internal Task<List<PartitionOffset>> OffsetsAsync(IEnumerable<TopicPartition> partitions, long timestampMs) =>
         AskLeaders(partitions, async (leader, led) =>
         {

@@ -78,10 +78,15 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
     /// <summary>Returns the offset of the first record at or after a given time, or −1 if there is none. The special
     /// timestamp −1 asks for the end of the partition, and −2 for its start.</summary>
     /// <exception cref="KafkaException">The partition's leader refuses the request.</exception>
-    public async Task<long> OffsetAsync(string topic, int partition, long timestampMs)
+    public Task<long> OffsetAsync(string topic, int partition, long timestampMs) =>
+        OffsetAsync(topic, partition, timestampMs, readsCommitted: false);
+
+    /// <param name="readsCommitted">Whether the partition ends at its last stable offset.</param>
+    internal async Task<long> OffsetAsync(string topic, int partition, long timestampMs, bool readsCommitted)
     {
         var request = new ListOffsetsRequest
         {
+            IsolationLevel = (sbyte)(readsCommitted ? 1 : 0),
             Topics = [new() { Name = topic, Partitions = [new() { Index = partition, Timestamp = timestampMs }] }],
         };
         var answer = await Retry(Ask, a => a.Error.IsRetriable()).ConfigureAwait(false);

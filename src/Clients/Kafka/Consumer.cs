@@ -53,6 +53,11 @@ public sealed record ConsumerSettings
     /// <summary>Called with the partition, the old offset and the new one after each such reset.</summary>
     public Action<TopicPartition, long, long>? WasReset { get; init; }
 
+    /// <summary>Called with the partition, the old offset and the new one if a new leader lacks records that the
+    /// consumer has read (KIP-320). It goes on where the logs differ, or fails if it has no <see cref="ResetTo"/>.
+    /// </summary>
+    internal Action<TopicPartition, long, long>? WasTruncated { get; init; }
+
     /// <summary>Whether to fail at a record of a transaction.</summary>
     public bool RefusesTransactions { get; init; }
 
@@ -81,8 +86,8 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     public long HighWatermarkOf(string topic, int partition) =>
         _highWatermarks.GetValueOrDefault((topic, partition), -1);
 
-    /// <summary>Starts to read a partition at a given offset. Call <see cref="AdminClient.OffsetAsync"/> to get the
-    /// offset of the partition's start or end.</summary>
+    /// <summary>Starts to read a partition at a given offset. An <see cref="AdminClient"/> tells the offset of the
+    /// partition's start or end.</summary>
     public void Assign(string topic, int partition, long offset) => Assign(topic, partition, offset, leaderEpoch: -1);
 
     /// <summary>Starts at a committed offset. Leaders of an epoch below <c>leaderEpoch</c> aren't asked.</summary>
@@ -90,7 +95,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     {
         _positions[(topic, partition)] = offset;
         _outOfRange.Remove((topic, partition));
-        _epochs.Set((topic, partition), leaderEpoch);
+        _epochs.Set((topic, partition), leaderEpoch, offset);
     }
 
     /// <summary>Stops reading a partition.</summary>
@@ -138,10 +143,10 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         _outOfRange.Clear();
         foreach (var (topic, partition) in partitions)
         {
-            var offset = await new AdminClient(cluster).OffsetAsync(topic, partition, settings.ResetTo!.Value)
-                .ConfigureAwait(false);
+            var offset = await new AdminClient(cluster)
+                .OffsetAsync(topic, partition, settings.ResetTo!.Value, settings.ReadsCommitted).ConfigureAwait(false);
             settings.WasReset?.Invoke(new(topic, partition), _positions[(topic, partition)], offset);
-            _positions[(topic, partition)] = offset;
+            Assign(topic, partition, offset);
         }
     }
 
@@ -167,6 +172,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                     {
                         Index = p.Partition,
                         FetchOffset = _positions[p],
+                        LastFetchedEpoch = _epochs.Of(p).Epoch,
                         MaxBytes = settings.PartitionMaxBytes,
                     })],
                 })],
@@ -228,8 +234,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         var position = _positions[(topic, partition.Index)];
         if (partition.Error != ErrorCode.None)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index} at offset {position}");
+        if (partition.DivergingEpoch is { Epoch: >= 0 } shared) Rewind(topic, partition.Index, shared);
+        if (partition.DivergingEpoch is { Epoch: >= 0 }) return true;
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
-        int? epoch = null;
         var aborted = partition.AbortedTransactions is [_, ..] listed ? new AbortedBatches(listed) : null;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
         {
@@ -243,14 +250,28 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             if (batch.NextOffset > position)
             {
                 if (!batch.IsControl && !isAborted) Read(topic, partition.Index, position, batch, records);
+                if (batch.LeaderEpoch != _epochs.Of((topic, partition.Index)).Epoch)
+                    _epochs.Set((topic, partition.Index), batch.LeaderEpoch, position);
                 position = batch.NextOffset;
-                epoch = batch.LeaderEpoch;
             }
             rest = rest[batch.Size..];
         }
         _positions[(topic, partition.Index)] = position;
-        if (epoch is { } last) _epochs.Set((topic, partition.Index), last);
         return true;
+    }
+
+    /// <summary>The leader lacks the consumer's last record. If it lacks that record's whole epoch, all of the epoch
+    /// is lost.</summary>
+    private void Rewind(string topic, int partition, DivergingEpoch shared)
+    {
+        var (position, (epoch, since)) = (_positions[(topic, partition)], _epochs.Of((topic, partition)));
+        var offset = Math.Min(shared.EndOffset, shared.Epoch < epoch ? since : position);
+        if (offset < position && settings.ResetTo is null)
+            throw new KafkaException(ErrorCode.OffsetOutOfRange,
+                $"{topic}-{partition} was truncated: its offsets {offset} to {position - 1} are lost");
+        if (offset < position)
+            (settings.WasTruncated ?? settings.WasReset)?.Invoke(new(topic, partition), position, offset);
+        Assign(topic, partition, offset, shared.Epoch);
     }
 
     private void Read(string topic, int partition, long from, RecordBatch batch, List<ConsumedRecord> records)

@@ -13,13 +13,16 @@ internal sealed class LastSeenEpochs(IClock clock)
     /// or a topic's recreation, and would otherwise block the consumer for ever.</summary>
     public const int ForgetAfterMs = 30_000;
 
-    private readonly Dictionary<(string, int), int> _epochs = [];
+    private readonly Dictionary<(string, int), (int Epoch, long Since)> _epochs = [];
     private readonly Dictionary<(string, int), Guid> _topicIds = [];
     private readonly Dictionary<(string, int), long> _refusedSinceMs = [];
 
-    public void Set((string, int) partition, int epoch)
+    /// <summary>Returns the last epoch, or −1, and the offset from which on the consumer has read in it.</summary>
+    public (int Epoch, long Since) Of((string, int) partition) => _epochs.GetValueOrDefault(partition, (-1, 0));
+
+    public void Set((string, int) partition, int epoch, long since)
     {
-        _epochs[partition] = epoch;
+        _epochs[partition] = (epoch, since);
         _refusedSinceMs.Remove(partition);
     }
 
@@ -31,7 +34,7 @@ internal sealed class LastSeenEpochs(IClock clock)
         if (topic.TopicId == Guid.Empty || topic.TopicId != _topicIds.GetValueOrDefault(key, topic.TopicId))
             _epochs.Remove(key);
         _topicIds[key] = topic.TopicId;
-        if (EpochIn(topic, partition) is >= 0 and var epoch && epoch < _epochs.GetValueOrDefault(key))
+        if (EpochIn(topic, partition) is >= 0 and var epoch && epoch < Of(key).Epoch)
         {
             _refusedSinceMs.TryAdd(key, clock.NowMs);
             if (clock.NowMs - _refusedSinceMs[key] < ForgetAfterMs) return false;

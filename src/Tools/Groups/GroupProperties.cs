@@ -12,7 +12,7 @@ public static class GroupProperties
     private const string Session = "session.timeout.ms", Heartbeat = "heartbeat.interval.ms",
         MaxPoll = "max.poll.interval.ms", MaxRecords = "max.poll.records", Strategy = "partition.assignment.strategy",
         Reset = "auto.offset.reset", Instance = "group.instance.id", AutoCommit = "enable.auto.commit",
-        AutoCommitMs = "auto.commit.interval.ms";
+        AutoCommitMs = "auto.commit.interval.ms", Committed = "read_committed", Uncommitted = "read_uncommitted";
 
     /// <summary>The names of the settings that say how a member takes part in its group.</summary>
     public static readonly ImmutableArray<string> Names =
@@ -76,11 +76,13 @@ public static class GroupProperties
         MaxWaitMs = properties.Int("fetch.max.wait.ms", usual.MaxWaitMs),
         RequestTimeoutMs = properties.Int("request.timeout.ms", usual.RequestTimeoutMs, min: 1),
         RetryBackoffMs = properties.Int("retry.backoff.ms", usual.RetryBackoffMs),
-        ReadsCommitted =
-            properties.OneOf("isolation.level", "", "read_uncommitted", "read_committed") == "read_committed",
+        ReadsCommitted = properties.OneOf("isolation.level", properties.Tool is null ? Committed : Uncommitted,
+            Uncommitted, Committed) == Committed,
         ResetTo = reset,
         WasReset = (partition, from, to) =>
             Screen.Warn($"{partition} has no offset {from}, so reading goes on at {to}"),
+        WasTruncated = (partition, from, to) => Screen.Warn(
+            $"{partition} was truncated: its offsets {to} to {from - 1} are lost, so reading goes on at {to}"),
     };
 
     private static ImmutableArray<string> StrategiesOf(ClientProperties properties)

@@ -54,7 +54,8 @@ public static class ConsumeCommand
     private static readonly Option<bool> SkipErrors =
         new("--skip-message-on-error") { Description = "Go on after a record that a deserializer can't read." };
     private static readonly Option<string?> Isolation = Valued<string?>("--isolation-level", "level",
-        "read_uncommitted, or read_committed to wait for open transactions and skip aborted ones.");
+        "read_committed waits for open transactions and skips aborted ones, and read_uncommitted doesn't. "
+        + "The first is the default, except under Kafka's name.");
     private static readonly Option<string?> Group =
         Valued<string?>("--group", "name", "Read as a member of this consumer group, and commit offsets.");
     private static readonly Option<string[]> ConsumerProperty = new("--consumer-property")

@@ -77,7 +77,8 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
                 foreach (var index in topic.Partitions.Select(p => p.Index).Where(i => (only ?? i) == i).Order())
                 {
                     if (ends.ContainsKey((topic.Name, index))) continue;
-                    var end = ends[(topic.Name, index)] = await admin.OffsetAsync(topic.Name, index, Latest);
+                    var end = ends[(topic.Name, index)] =
+                        await admin.OffsetAsync(topic.Name, index, Latest, settings.ReadsCommitted);
                     var offset = from == Earliest ? await admin.OffsetAsync(topic.Name, index, Earliest) : from;
                     consumer.Assign(topic.Name, index, from == Latest ? end : offset);
                 }

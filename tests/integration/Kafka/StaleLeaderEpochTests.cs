@@ -51,7 +51,7 @@ public sealed class StaleLeaderEpochTests : IAsyncLifetime
     {
         var (clock, topic) = (new ManualClock(), _cluster.Topic(Topic)!);
         var epochs = new LastSeenEpochs(clock);
-        epochs.Set((Topic, 0), Epoch + 1);
+        epochs.Set((Topic, 0), Epoch + 1, since: 0);
         Assert.False(epochs.TryAccept(topic, partition: 0));
         clock.Advance(LastSeenEpochs.ForgetAfterMs - 1);
         Assert.False(epochs.TryAccept(topic, partition: 0));
@@ -64,7 +64,7 @@ public sealed class StaleLeaderEpochTests : IAsyncLifetime
     public async Task A_consumer_accepts_a_lower_leader_epoch_after_the_topic_is_recreated()
     {
         var epochs = new LastSeenEpochs(new ManualClock());
-        epochs.Set((Topic, 0), Epoch);
+        epochs.Set((Topic, 0), Epoch, since: 0);
         Assert.True(epochs.TryAccept(_cluster.Topic(Topic)!, partition: 0));
 
         Assert.Equal(ErrorCode.None, (await new AdminClient(_cluster).DeleteTopicsAsync(Topic))[0].Error);

@@ -29,6 +29,12 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>The clock of the partitions' timers.</summary>
     public IClock Clock { get; init; } = SystemClock.Instance;
 
+    /// <summary>The clocks of brokers that don't use <see cref="Clock"/>.</summary>
+    public Dictionary<int, IClock> OwnClocks { get; } = [];
+
+    /// <summary>The id that Metadata gives each topic.</summary>
+    public Guid TopicId { get; init; }
+
     public SortedDictionary<string, string> TopicOverrides { get; } = [];
 
     /// <summary>Whether to simulate a full disk whenever a broker writes a compacted segment.</summary>
@@ -173,7 +179,8 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
             var folders = LogFolders.Open(
                 found, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot", Logged, []);
             Folder = folders.All[0];
-            Partitions = new(settings, folders, this, all.Clock, Logged, (_, _) => [], null);
+            var clock = all.OwnClocks.GetValueOrDefault(settings.BrokerId, all.Clock);
+            Partitions = new(settings, folders, this, clock, Logged, (_, _) => [], null);
             var memory = new ClientMemory(256 * 1024 * 1024, "the limit", SystemClock.Instance, Logged);
             _server =
                 new(TcpNetwork.Instance, this, 100 * 1024 * 1024, maxIdleMs: -1, memory, SystemClock.Instance, Logged);
@@ -290,6 +297,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
                         .. _all._states.GroupBy(entry => entry.Key.Topic).Select(topic => new MetadataTopic
                         {
                             Name = topic.Key,
+                            TopicId = _all.TopicId,
                             Partitions =
                             [
                                 .. topic.Select(entry => new MetadataPartition
