@@ -181,14 +181,15 @@ internal sealed class TransactionsCommand
                 + $"transaction {(id is null ? $"that starts at offset {offset}" : $"of producer {id}")}: "
                 + "describe-producers shows the open ones");
         var coordinated = await CoordinatedAsync(admin, [open.ProducerId]);
+        if (coordinated.GetValueOrDefault((open.ProducerId, partition)) is { } name)
+            throw new CommandFailure($"this transaction doesn't hang: it belongs to {Printable.Of(name)}, which could "
+                + "still commit its other records. It ends at its timeout, or when that producer restarts");
         // A partition that has no marker of this producer yet shows −1, and accepts every coordinator.
         await admin.AbortTransactionAsync(partition, open.ProducerId,
             parsed.GetValue(_producerEpoch) ?? (short)open.ProducerEpoch,
             Math.Max(0, parsed.GetValue(_coordinatorEpoch) ?? open.CoordinatorEpoch));
         Screen.Line($"aborted the transaction of producer {open.ProducerId} at offset {open.CurrentTxnStartOffset} of "
             + Printable.Of($"{partition}"));
-        if (coordinated.GetValueOrDefault((open.ProducerId, partition)) is { } name)
-            Screen.Warn($"this transaction didn't hang: if {name} commits it, it lacks its records in {partition}");
     }
 
     /// <summary>Returns the producers of the partitions that the options name, in their order.</summary>

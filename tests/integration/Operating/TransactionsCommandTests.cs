@@ -39,11 +39,12 @@ public sealed class TransactionsCommandTests
         const string Abort = "transactions abort --topic orders --partition 0";
         await cluster.TryRun($"{Abort} --start-offset 5").Fails(1, "no open transaction that starts at offset 5");
         await cluster.TryRun($"{Abort} --producer-id 77000").Fails(2, "needs --producer-epoch");
+        await cluster.TryRun($"{Abort} --start-offset 1").Fails(1, "doesn't hang: it belongs to shop");
+        Assert.Equal("", await cluster.Run("consume --topic orders --from-beginning --exit-at-end"));
         await cluster.Run($"{Abort} --start-offset 0");
         await Block(() => producer.CommitTransaction(Users.Patience));
         Assert.DoesNotContain("orders", await cluster.Run(Search));
-        Assert.Equal("ongoing\n", await cluster.Run(
-            "consume --topic orders --from-beginning --max-messages 1 --isolation-level read_committed"));
+        Assert.Equal("ongoing\n", await cluster.Run("consume --topic orders --from-beginning --max-messages 1"));
     }
 
     private static async Task WriteWithoutCoordinatorAsync(TestCluster cluster, long producerId)
