@@ -37,12 +37,13 @@ public class RequestCostTests
     public void No_request_runs_more_than_two_million_calls_and_loop_iterations_without_yielding() =>
         AssertAll((_, _, many) => many.LongestTurn <= 2_000_000);
 
-    /// <summary>Returns the unavoidable flushes per partition: each replica flushes five times for a new directory, and
-    /// twice for a new leader epoch.</summary>
+    /// <summary>Returns the unavoidable flushes per partition: each replica flushes once for its records, five times
+    /// for a new directory, and twice for a new leader epoch.</summary>
     private static int FlushesOfOwnFiles(string request) => request.Split(" of ")[0] switch
     {
-        "Produce (first)" => 3 * 5,
-        "Produce (to a new leader)" => 2 * 2,
+        "Produce (first)" => 3 * (1 + 5),
+        "Produce (to a new leader)" => 2 * (1 + 2),
+        "Produce" or "Produce (verified)" or "Produce (adding)" or "EndTxn (abort)" or "EndTxn (commit)" => 3,
         _ => 0,
     };
 
