@@ -84,6 +84,7 @@ public sealed partial class KafkaBroker
         _transactions = new(_groups!.Loop, markers, GroupClock ?? clock, observers.Transactions.Invoke)
         {
             WritesFlexible = () => _cluster!.Features.LevelOf(Feature.Transactions) >= 1,
+            LastConnection = () => _server?.LastConnection ?? 0,
         };
         var lookup = _lookup = new CoordinatorLookup(_cluster!, topics);
         var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks, clock);

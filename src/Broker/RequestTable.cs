@@ -139,17 +139,17 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
     private RequestRow[] Transactions() =>
     [
         For(Apis.InitProducerId,
-                (r, caller) => inner?.Transactions.InitAsync(r, caller.Version) ?? producers.AnswerAsync(r))
+                (r, caller) => inner?.Transactions.InitAsync(r, caller) ?? producers.AnswerAsync(r))
             .Whole((r, rights) => r.TransactionalId is not { } id || rights.Demand(Write, TransactionalId, id),
                 TransactionalId, (_, e) => new() { Error = e })
             .Whole((r, rights) => r.TransactionalId is not null || MayBeIdempotent(rights), ResourceType.Cluster,
                 (_, e) => new() { Error = e }),
-        For(Apis.AddPartitionsToTxn, (r, caller, to) => to.Transactions.AddPartitionsAsync(r, caller.Version))
+        For(Apis.AddPartitionsToTxn, (r, caller, to) => to.Transactions.AddPartitionsAsync(r, caller))
             .By(AddPartitionsAsync),
-        For(Apis.AddOffsetsToTxn, (r, caller, to) => to.Transactions.AddOffsetsAsync(r, caller.Version))
+        For(Apis.AddOffsetsToTxn, (r, caller, to) => to.Transactions.AddOffsetsAsync(r, caller))
             .On(TransactionalId, Write, r => r.TransactionalId, (_, e) => new() { Error = e })
             .On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
-        For(Apis.EndTxn, (r, caller, to) => to.Transactions.EndAsync(r, caller.Version))
+        For(Apis.EndTxn, (r, caller, to) => to.Transactions.EndAsync(r, caller))
             .On(TransactionalId, Write, r => r.TransactionalId, (_, e) => new() { Error = e }),
         For(Apis.TxnOffsetCommit, CommitInTransactionAsync)
             .On(TransactionalId, Write, r => r.TransactionalId, Refusals.Of)

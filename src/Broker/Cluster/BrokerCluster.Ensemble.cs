@@ -12,7 +12,7 @@ namespace Reference.Broker.Cluster;
 /// controller.</summary>
 public sealed partial class BrokerCluster
 {
-    private const int ReconnectMs = 20, WhileAwayMs = 1000, SmallZnodeBytes = 1000;
+    private const int ReconnectMs = 20, WhileAwayMs = 1000, SmallZnodeBytes = 1000, SoonMs = 500;
 
     private readonly SharedSync _sync = new();
     private readonly FallbackZooKeeperSession _secondSession;
@@ -76,6 +76,28 @@ public sealed partial class BrokerCluster
         await _sync.CatchUpAsync(client).ConfigureAwait(false);
         return await ReadState(client, partition, id).ConfigureAwait(false);
     });
+
+    async Task<PartitionState?> Partitions.ICluster.TryReadState(PartitionId partition)
+    {
+        if (_session.IsAway || _session.IsStalling) return null;
+        var reading = ReadAsync(_session.Client);
+        return await _clock.IsDoneWithin(reading, SoonMs).ConfigureAwait(false)
+            ? await reading.ConfigureAwait(false)
+            : null;
+
+        async Task<PartitionState?> ReadAsync(ZooKeeperClient client)
+        {
+            try
+            {
+                await _sync.CatchUpAsync(client).ConfigureAwait(false);
+                return await ReadState(client, partition, TopicUuid.None).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is ZooKeeperException or InvalidDataException)
+            {
+                return null;
+            }
+        }
+    }
 
     /// <summary>Returns the partition's state if it names another leader. Only then is a read through another session
     /// final, because this broker's unanswered ISR writes can no longer succeed.</summary>

@@ -72,6 +72,9 @@ public sealed partial class BrokerCluster : ICluster
         set => AdoptEpoch(value, value);
     }
 
+    bool ICluster.IsLegacy(BrokerId broker) =>
+        Roster is not { } roster || !roster.Known.Contains(broker) || roster.Legacy.Contains(broker);
+
     BrokerEpoch ICluster.RoleEpoch => new(Volatile.Read(ref _roleEpoch));
 
     /// <summary>The id of the cluster, or an empty string before the broker has joined the cluster.</summary>

@@ -3,8 +3,8 @@ using Reference.Hosting;
 namespace Reference.Broker.Connections;
 
 /// <summary>Describes the client that sent a request, and the request's version.</summary>
-/// <param name="Connection">The number of the connection. No other connection of this process ever gets the same
-/// number.</param>
+/// <param name="Connection">The number of the connection. A broker counts them from 1, in the order in which it
+/// accepts them.</param>
 /// <param name="Version">The version of the request.</param>
 /// <param name="Correlation">The correlation id of the request.</param>
 /// <param name="ClientId">The name that the client gives itself.</param>

@@ -37,7 +37,7 @@ public sealed class KafkaServer(
     private readonly BackgroundTasks _background = new();
     private readonly List<(IListener Port, string? Name)> _listeners = [];
     private readonly Backlog _backlog = new(RequestWeight.OfAll);
-    private long _next;
+    private long _lastConnection;
     private bool _ended;
     private volatile bool _turnsAllAway;
 
@@ -98,6 +98,9 @@ public sealed class KafkaServer(
     }
 
     /// <summary>Whatever goes wrong here ends only this connection.</summary>
+    /// <summary>The <see cref="Caller.Connection"/> of the latest connection.</summary>
+    internal long LastConnection => Volatile.Read(ref _lastConnection);
+
     private async Task AdmitAsync(IConnection accepted, string? listener)
     {
         var remote = accepted.Remote;
@@ -180,7 +183,7 @@ public sealed class KafkaServer(
 
     private async Task ServeAsync(IConnection accepted, string? listener)
     {
-        var number = Interlocked.Increment(ref _next) - 1;
+        var number = Interlocked.Increment(ref _lastConnection);
         var connection = new ServerConnection(memory.Add(accepted), handler, number, requestMaxBytes, Times, log)
         {
             Listener = listener,

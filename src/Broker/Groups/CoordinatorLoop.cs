@@ -35,6 +35,10 @@ internal sealed class CoordinatorLoop(BrokerSettings settings, HostedPartitions 
     /// <inheritdoc cref="MonotonicWallClock.WallOffsetMs"/>
     public long WallOffsetMs => _clock.WallOffsetMs;
 
+    /// <summary>The time by which offsets and transactional ids expire.</summary>
+    [Rule("LOG-RETAIN-5")]
+    public long ConfirmedNowMs() => NowMs - (partitions.Clocks.AheadMs ?? 0);
+
     public void FollowLeadership() =>
         partitions.WhenLeadershipChanges((id, term, leads) => LeadershipChanged?.Invoke(id, term, leads));
 

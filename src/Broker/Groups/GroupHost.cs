@@ -166,7 +166,7 @@ public sealed class GroupHost
     {
         if (alarm.Partition == GroupAlarm.Expiry.Partition)
         {
-            foreach (var partition in _partitions.All.Values) partition.Take(new ExpiryDue(NowMs));
+            foreach (var partition in _partitions.All.Values) partition.Take(new ExpiryDue(Loop.ConfirmedNowMs()));
             SetExpiryAlarm();
             return;
         }

@@ -63,6 +63,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         switch (effect)
         {
             case Load e: RunLoad(e.Epoch); break;
+            case Append e when State.Appends.GetValueOrDefault(e.Number) is ConfirmLeadership: Confirm(e); break;
             case Append e: RunAppend(e.Number, e.Records); break;
             case AppendInTransaction e: RunAppend(e.Number, e.Records, e); break;
             case AppendMarker e: RunMarker(e.Number, e.Marker); break;
@@ -99,6 +100,15 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         reportTopics(this);
         host.Loop.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
     }
+
+    /// <summary>The ensemble is asked first, because it also answers while the log is unwritable.</summary>
+    [Rule("TXN-OFFSETS-5")]
+    private void Confirm(Append write) =>
+        host.Loop.RunInBackground(host.Partitions.Remote.StillLeadsAsync(_id, new(State.Epoch)), leads =>
+        {
+            if (leads is { } known) Report(write.Number, known ? ErrorCode.None : ErrorCode.NotLeaderOrFollower);
+            else if (State.Appends.ContainsKey(write.Number)) RunAppend(write.Number, write.Records);
+        });
 
     private void RunAppend(long number, ImmutableArray<GroupRecord> records, AppendInTransaction? transaction = null)
     {

@@ -1,3 +1,4 @@
+using Reference.Broker.Storage;
 using Reference.Replication;
 using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
@@ -16,6 +17,9 @@ namespace Reference.Broker.Partitions;
 public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswered Answer, ReadOnlyMemory<byte> Bytes,
     BatchFault? Fault)
 {
+    /// <inheritdoc cref="FetchPartitionResult.AppendedMs"/>
+    internal long AppendedMs { get; init; } = -1;
+
     /// <summary>Returns the results of a fetch response, but leaves out partitions that have nothing new for the
     /// follower.</summary>
     [Rule("REPL-FETCH-2")]
@@ -42,9 +46,14 @@ public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswer
         if (result.Error == ErrorCode.None && fault is null && batches.IsEmpty && !HasChanges(request, result))
             return null;
         var error = fault is null ? (ReplicaError)result.Error : ReplicaError.StorageError;
+        var bytes = result.Records.Memory[..length];
         FetchAnswered answer =
-            new(request.LeaderEpoch, request.From, error, result.HighWatermark, result.LogStartOffset, batches);
-        return new(request, answer, result.Records.Memory[..length], fault);
+            new(request.LeaderEpoch, request.From, error, result.HighWatermark, result.LogStartOffset, batches)
+            {
+                FirstGap = PartitionLog.FirstGapIn(bytes.Span, request.From),
+                Horizon = result.Horizon is { } named ? new(named.Offset, named.Version) : Horizon.Unknown,
+            };
+        return new(request, answer, bytes, fault) { AppendedMs = result.AppendedMs };
     }
 
     private static (ImmutableArray<Batch> Batches, int Length, BatchFault? Fault) Check(ReadOnlySpan<byte> bytes)

@@ -7,17 +7,13 @@ namespace Reference.Broker.Partitions;
 /// <summary>A log's periodic maintenance: retention, compaction and flushes.</summary>
 public sealed partial class HostedPartition
 {
-    /// <summary>Kafka 4's default of <c>message.timestamp.after.max.ms</c>.</summary>
-    private const long FarAheadMs = 3_600_000;
-
-    private const long BetweenTimestampWarningsMs = 86_400_000;
-
     private static readonly long MaxCleanerBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
 
-    private long _nextTimestampWarningMs;
     private bool _hasFlushDeadline, _looksForSuccessor;
     private List<AnswerDelete>? _answersAfterStart;     // null while the log's start needn't be stored
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
+
+    private long CleanerNowMs => host.Clock.WallMs - (host.Clocks.AheadMs ?? 0);
 
     /// <summary>
     /// Tells the replica that a timer has fired. The timer is only rearmed if the disk is stalled, or if it is the
@@ -67,32 +63,21 @@ public sealed partial class HostedPartition
     public void ApplyRetention()
     {
         if (IsParked || (State.Lead is null && !IsDiskFull)) return;
-        var segments = log.Shapes;
-        foreach (var segment in segments) WarnIfFarAhead(segment.MaxTimestampMs);
         if (!log.Settings.Deletes) return;
-        var (before, settings) = (State.Log.Start, log.Settings);
-        var start = Retention.StartAfter(segments, before, new(settings.RetentionMs, settings.RetentionBytes),
-            host.Clock.WallMs, host.Replica.DeletableUpTo(State));
+        var (before, settings, nowMs) = (State.Log.Start, log.Settings, ConfirmedNowMs());
+        var start = Retention.StartAfter(log.Shapes, before,
+            new(nowMs is null ? -1 : settings.RetentionMs, settings.RetentionBytes), nowMs ?? 0,
+            host.Replica.DeletableUpTo(State));
         if (start == before) return;
         MoveStart(start);
         host.LogInfo($"{id}: retention deleted the records with offsets {before} to {start - 1}");
     }
 
-    [Rule("LOG-RETAIN-3")]
-    private void WarnIfFarAhead(long timestampMs)
-    {
-        var (nowMs, settings) = (host.Clock.WallMs, log.Settings);
-        if (timestampMs <= nowMs + FarAheadMs || nowMs < _nextTimestampWarningMs) return;
-        var stopped = settings is { Deletes: true, RetentionMs: >= 0 } ? "retention.ms deletes"
-            : settings is { Compacts: true, Compaction.MinLagMs: > 0 } ? "min.compaction.lag.ms lets compaction clean"
-            : null;
-        if (stopped is null) return;
-        _nextTimestampWarningMs = nowMs + BetweenTimestampWarningsMs;
-        host.LogWarning($"{id}: a record has the timestamp {timestampMs}, which is in the future (now: {nowMs}). "
-            + $"Until that time, {stopped} neither its segment nor any later one. Check the producers' clocks and "
-            + $"units, and set message.timestamp.after.max.ms={FarAheadMs} to refuse such records. To free the disk, "
-            + (settings.Deletes ? "use delete-records or retention.bytes" : "set min.compaction.lag.ms=0"));
-    }
+    /// <summary>Returns the time that another broker's clock has reached too, or null while none is known. No second
+    /// clock can be expected of a log without followers, or with only legacy ones.</summary>
+    [Rule("LOG-RETAIN-5")]
+    private long? ConfirmedNowMs() => host.Clock.WallMs
+        - (host.Clocks.AheadMs ?? (State.Replicas.Remove(host.Replica.Me).All(host.Cluster.IsLegacy) ? 0 : null));
 
     /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>
     [Rule("LOG-COMPACT-1")]
@@ -106,7 +91,9 @@ public sealed partial class HostedPartition
         if (log.HasUnflushedSegments) RequestFlush();
         var upTo = host.Replica.CompactableUpTo(State, log.Transactions);
         var bufferBytes = Math.Min(host.Live.LogCleanerDedupeBufferSize, MaxCleanerBytes);
-        var compaction = log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica, bufferBytes);
+        var legacy = BrokerSet.Of(State.Replicas.Where(host.Cluster.IsLegacy));
+        var mayForget = host.Replica.MayForgetBelow(State, upTo, legacy, host.Clock.NowMs);
+        var compaction = log.BeginCompaction(upTo, CleanerNowMs, host.Replica, bufferBytes, mayForget);
         _isCompacting = compaction is not null;
         return compaction;
     }
@@ -126,7 +113,7 @@ public sealed partial class HostedPartition
                 + "Free some space, because the broker stops or restarts when an append fails");
             return;
         }
-        InBackground(log => log.Replace(result, host.Clock.WallMs), saved => OnCompacted(result, saved));
+        InBackground(log => log.Replace(result, CleanerNowMs), saved => OnCompacted(result, saved));
     }
 
     private void OnCompacted(CompactionResult result, long saved)

@@ -64,7 +64,6 @@ public sealed partial class HostedPartition
         RecordBatch.SetOffsetAndEpoch(batch, e.Batch.BaseOffset, e.Batch.Epoch.Value);
         LastAppendTimeMs = log.Settings.LogAppendTime ? host.Clock.WallMs : -1;
         if (log.Settings.LogAppendTime) RecordBatch.StampAppendTime(batch, LastAppendTimeMs);
-        WarnIfFarAhead(new RecordBatch(batch).MaxTimestamp);
         var records = e.Batch.LastOffset - e.Batch.BaseOffset + 1;
         _traffic.BytesIn += batch.Length;
         _traffic.RecordsIn += records;
@@ -72,19 +71,21 @@ public sealed partial class HostedPartition
         Append(bytes, records, updatesLedger: Worker.MayStall);
     }
 
-    private void RunAppendFetched(AppendFetched e, ReadOnlyMemory<byte> batches)
+    private void RunAppendFetched(AppendFetched e, in Delivery delivery)
     {
-        _traffic.ReplicationBytesIn += batches.Length;
-        Append(batches, e.End - e.From, updatesLedger: true);       // The next fetch acknowledges these records.
+        _traffic.ReplicationBytesIn += delivery.Batches.Length;
+        // The next fetch acknowledges these records.
+        Append(delivery.Batches, e.End - e.From, updatesLedger: true, delivery.AppendedMs);
     }
 
     [Rule("LOG-LEDGER-1")]
-    private void Append(ReadOnlyMemory<byte> batches, long records, bool updatesLedger)
+    private void Append(ReadOnlyMemory<byte> batches, long records, bool updatesLedger, long appendedMs = -1)
     {
         LoopBudget.Renew();
-        Worker.Run((log, batches, updatesLedger), static append =>
+        Worker.Run((log, batches, updatesLedger, appendedMs), static append =>
         {
             append.log.Append(append.batches.Span);
+            append.log.Backdate(append.appendedMs);
             if (append.updatesLedger) append.log.UpdateLedger();
             return true;
         });
@@ -139,6 +140,9 @@ public sealed partial class HostedPartition
 
     private void RunTruncateFully(TruncateFully e)
     {
+        if (e.Start < log.EndOffset && log.StartOffset < log.EndOffset)
+            host.LogInfo($"{id}: this log ends at offset {log.EndOffset}, but may lack something before that. The "
+                + $"replica deletes it, and copies the leader's from offset {e.Start}");
         Future?.NoteTruncation(0);
         Cut(e.Start, log => log.RestartAt(e.Start));
     }

@@ -129,10 +129,11 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
 
     /// <summary>Passes a fetch response from the leader to the follower's state machine. The caller must have checked
     /// the batches in the response.</summary>
-    public void Receive(FetchAnswered answer, ReadOnlyMemory<byte> batches)
+    /// <param name="appendedMs">When the leader had appended them, or −1 if it doesn't say.</param>
+    public void Receive(FetchAnswered answer, ReadOnlyMemory<byte> batches, long appendedMs = -1)
     {
         if (answer.Error == ReplicaError.None) _leadersHighWatermark = answer.HighWatermark;
-        Deliver(new(answer, batches));
+        Deliver(new(answer, batches, appendedMs));
         if (WaitingFetches.Count > 0) host.MarkChanged(this);
     }
 
@@ -245,7 +246,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         switch (effect)
         {
             case Append e: RunAppend(e, delivery.Batches); break;
-            case AppendFetched e: RunAppendFetched(e, delivery.Batches); break;
+            case AppendFetched e: RunAppendFetched(e, delivery); break;
             case AnswerProduce e: host.AnswerProduce(this, e); break;
             case AnswerFetch: break;        // FetchBy returns it.
             case HighWatermarkAdvanced: host.MarkChanged(this); break;
@@ -304,5 +305,6 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     }
 
     /// <summary>An input for the replica, with the batches that its effects may append.</summary>
-    private readonly record struct Delivery(ReplicaInput Input, ReadOnlyMemory<byte> Batches = default);
+    private readonly record struct Delivery(
+        ReplicaInput Input, ReadOnlyMemory<byte> Batches = default, long AppendedMs = -1);
 }

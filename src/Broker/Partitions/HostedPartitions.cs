@@ -48,7 +48,7 @@ public sealed partial class HostedPartitions : IPartitions
     internal HostedPartitions(BrokerSettings settings, LogFolders folders, ICluster cluster, IClock clock, ILogger log,
         ReplicaObservers observers, Action? afterBatch, IClock? clientClock = null)
     {
-        Steady = new(clientClock ?? clock);
+        (Steady, Clocks) = (new(clientClock ?? clock), new(clock, isShared: clientClock is not null));
         (Settings, _folders, Cluster, Clock, _log, _flush) = (settings, folders, cluster, clock, log, afterBatch);
         Replica = new(cluster.Self, settings.ReplicaLagTimeMaxMs);
         Sessions = new(settings.FetchSessionSlots);
@@ -79,6 +79,8 @@ public sealed partial class HostedPartitions : IPartitions
 
     /// <summary>The clock by which producers expire.</summary>
     internal MonotonicWallClock Steady { get; }
+
+    internal OtherClocks Clocks { get; }
 
     internal WaitingWork Waiting { get; }
 

@@ -23,6 +23,12 @@ public interface ICluster
     /// <see cref="BrokerEpoch.Unknown"/> if there is none.</summary>
     BrokerEpoch BrokerEpochOf(BrokerId broker);
 
+    /// <summary>Returns whether a broker is Kafka's or of an older release, or may be.</summary>
+    internal bool IsLegacy(BrokerId broker) => false;
+
+    /// <summary>Reads a partition's current state once. Returns null if the ensemble doesn't tell it soon.</summary>
+    internal Task<PartitionState?> TryReadState(PartitionId partition) => Task.FromResult<PartitionState?>(null);
+
     /// <summary>Returns the settings of a topic. If the topic has no value of its own for a setting, the broker's value
     /// applies.</summary>
     TopicSettings ConfigOf(string topic);

@@ -279,6 +279,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         if (_shortPolls > 0) (waitMs, _shortPolls) = (Math.Min(waitMs, PreemptAfterMs), _shortPolls - 1);
         else _patienceMs = PreemptShortAfterMs;
         var request = _session.NextRequest(host.Settings, cluster.RoleEpoch, _inFlight.All, _inFlight.Touched, waitMs);
+        request.ClockMs = host.Clock.WallMs;
         _inFlight.Touched.Clear();
         var reads = connection.Reads;
         var answer = connection.Send(Apis.Fetch, request, version);
@@ -305,6 +306,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             return;
         }
         _reachability.NoteReached();
+        host.Clocks.Note(leader, response.ClockMs);
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
         var answers = FetchedBatches.In(response, _inFlight.All);
         if (answers.Exists(LogStarts.IsMissingIn))
@@ -414,7 +416,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             return false;
         }
         if (fetched.Answer.Error == ReplicaError.None) _storing.Add(partition.Id);
-        partition.Receive(fetched.Answer, fetched.Bytes);
+        partition.Receive(fetched.Answer, fetched.Bytes, fetched.AppendedMs);
         if (partition.IsParked) _storing.StopWaitingFor(partition.Id);
         return partition.IsParked;
     }

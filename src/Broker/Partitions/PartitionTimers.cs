@@ -8,7 +8,7 @@ namespace Reference.Broker.Partitions;
 /// </summary>
 internal sealed class PartitionTimers
 {
-    private const int RetentionOfFullDiskMs = 2000;
+    private const int RetentionOfFullDiskMs = 2000, FarAheadMs = 60_000;
     // replica.fetch.backoff.ms. It is short, because followers of a new leader wait this long.
     private const int RetryMs = 50;
     // Limits the retry rate, because thousands of retrying followers would use up the CPU.
@@ -70,6 +70,9 @@ internal sealed class PartitionTimers
     public Task ApplyRetention()
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (_host.Clocks.AheadMs is > FarAheadMs and var aheadMs)
+            _host.LogWarning($"this machine's date is {aheadMs / 1000} s ahead of the other brokers', so retention "
+                + "follows theirs. Check the clocks");
         Retain(new(_host.Lookup.All), done);
         _host.Sessions.CloseAbandoned(_host.Clock.NowMs);
         ScheduleRetention();

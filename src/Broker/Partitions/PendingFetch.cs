@@ -46,6 +46,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 
     private bool IsFollower => ReplicaId >= 0;
 
+    /// <summary>Whether the client is a follower that knows our own fields.</summary>
+    private bool IsOurs => IsFollower && request.ClockMs >= 0;
+
     private bool IsReadCommitted => !IsFollower && request.IsolationLevel == HostedPartitions.ReadCommitted;
 
     /// <inheritdoc/>
@@ -102,6 +105,8 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         if (request.Replica is { BrokerEpoch: >= 0 } named) brokerEpoch = new(named.BrokerEpoch);
         var registered = IsFollower ? host.Cluster.BrokerEpochOf(new(ReplicaId)) : BrokerEpoch.Unknown;
         if (registered != BrokerEpoch.Unknown) host.Contacts.NoteFetch(new(ReplicaId));
+        if (registered != BrokerEpoch.Unknown && registered == brokerEpoch)
+            host.Clocks.Note(new(ReplicaId), request.ClockMs);
         return new(new(ReplicaId), brokerEpoch, registered, caller.Version, request.IsolationLevel, request.RackId,
             _rights?.Acls);
     }
@@ -135,7 +140,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     {
         _awaitsJob = false;
         if (!mustAnswer && !MayHaveEnough()) return false;
-        var response = new FetchResponse { SessionId = _session.Id };
+        var response = new FetchResponse { SessionId = _session.Id, ClockMs = IsOurs ? host.Clock.WallMs : -1 };
         var slices = new Slices(host, caller.Memory);
         var bytes = Read(response, slices, Limit(), out var isUrgent);
         // MayHaveEnough has already applied min_bytes.
@@ -209,6 +214,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             IsCommitted: wanted.Offset < offer.Fetchable.HighWatermark, MinLentBytes(partition.Worker.Folder.Limits));
         var (slice, transactions) = ReadLog(partition, read);
         if (slice.Length == 0) return 0;
+        if (IsOurs) Describe(partition.Log, slice, result);
         Old?.ConvertLater(result, wanted, partition.Settings);
         slices.Add(partition, slice);
         result.Records = slice.Lent is { } file ? new(file, slice.Position, slice.Length) : new(slice.Memory);
@@ -216,6 +222,14 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice, transactions!);
         if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(slice.Length, offer.IsSlowed);
         return slice.Length;
+    }
+
+    [Rule("REPL-FORGET-1"), Rule("LOG-RETAIN-4")]
+    private static void Describe(PartitionLog log, RecordSlice read, FetchPartitionResult result)
+    {
+        result.AppendedMs = log.ClosedAtMs(read);
+        if (!log.Settings.Compacts) return;
+        result.Horizon = new() { Offset = log.Horizon.Offset, Version = log.Horizon.Version };
     }
 
     [Rule("LOG-SEND-1")]
@@ -261,7 +275,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         public RecordSlice From(PartitionLog log, OldConsumer? old)
         {
             if (old is not null) return old.Read(log, Offset, MaxBytes, IsFirst, Below);
-            if (!IsOfFollower) return log.ReadShared(Offset, MaxBytes, IsFirst, Below, MinLentBytes);
+            if (!IsOfFollower) return log.ReadRecords(Offset, MaxBytes, IsFirst, Below, MinLentBytes);
             if (log.Lend(Offset, MaxBytes, Below, IsCommitted, MinLentBytes) is { } lent) return lent;
             var read = log.Read(Offset, MaxBytes, IsFirst, Below, readerVerifies: !IsCommitted);
             return read.Length < MinLentBytes ? read : log.LendInstead(read);

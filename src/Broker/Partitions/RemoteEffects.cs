@@ -33,6 +33,18 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, ILo
         }
     }
 
+    /// <summary>Asks the ensemble whether this broker still leads a partition, as it has since a leader epoch. Returns
+    /// null if that stays open. Any thread can call this method.</summary>
+    [Rule("TXN-OFFSETS-5")]
+    public async Task<bool?> StillLeadsAsync(PartitionId id, LeaderEpoch term)
+    {
+        if (await cluster.TryReadState(id).ConfigureAwait(false) is not { } stored) return null;
+        if (stored.Leader != cluster.Self) return false;
+        var isOfTerm = stored.LeaderEpoch == term || await host.Ask(() => host.Find(id) is { } partition
+            && partition.Term == term && partition.State.EnteredEpoch == stored.LeaderEpoch).ConfigureAwait(false);
+        return isOfTerm ? true : null;
+    }
+
     public void NoteSuccessor(PartitionId id, PartitionState stored)
     {
         host.LogInfo($"{id}: the ensemble shows that this leader has been replaced: {stored}");

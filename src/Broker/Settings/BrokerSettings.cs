@@ -258,7 +258,18 @@ public sealed record BrokerSettings
 
     public long LogMessageTimestampBeforeMaxMs { get; init; } = long.MaxValue;
 
-    public long LogMessageTimestampAfterMaxMs { get; init; } = long.MaxValue;
+    /// <summary>Where neither this key nor <see cref="LogMessageTimestampDifferenceMaxMs"/> is set, it is an hour, as
+    /// in Kafka 4.</summary>
+    public long LogMessageTimestampAfterMaxMs
+    {
+        get => TimestampAfterMaxMsWith(LogMessageTimestampDifferenceMaxMs);
+        init => _timestampAfterMaxMs = value;
+    }
+
+    private readonly long? _timestampAfterMaxMs;
+
+    internal long TimestampAfterMaxMsWith(long differenceMaxMs) =>
+        _timestampAfterMaxMs ?? (differenceMaxMs == long.MaxValue ? 3_600_000 : long.MaxValue);
 
     public bool LogMessageDownConversion { get; init; } = true;
 

@@ -178,7 +178,8 @@ public sealed record TopicSettings
             FileDeleteDelayMs = Number("file.delete.delay.ms", broker.LogSegmentDeleteDelayMs),
             Preallocate = Flag("preallocate", broker.LogPreallocate),
             TimestampBeforeMaxMs = Number("message.timestamp.before.max.ms", broker.LogMessageTimestampBeforeMaxMs),
-            TimestampAfterMaxMs = Number("message.timestamp.after.max.ms", broker.LogMessageTimestampAfterMaxMs),
+            TimestampAfterMaxMs = Number("message.timestamp.after.max.ms", broker.TimestampAfterMaxMsWith(
+                Number("message.timestamp.difference.max.ms", broker.LogMessageTimestampDifferenceMaxMs))),
             GzipLevel = (int)Number("compression.gzip.level", broker.CompressionGzipLevel),
             Lz4Level = (int)Number("compression.lz4.level", broker.CompressionLz4Level),
             ZstdLevel = (int)Number("compression.zstd.level", broker.CompressionZstdLevel),

@@ -63,9 +63,11 @@ internal sealed class CompactionOutput : IDisposable
     }
 
     /// <summary>Flushes the file to disk, and returns its path.</summary>
-    public string Keep()
+    /// <param name="appendedMs">The last append to its sources, from which retention counts.</param>
+    public string Keep(long appendedMs)
     {
         WriteEntries();
+        _file.Backdate(appendedMs);
         _list!.Flush();     // Only a flush reports a write that has failed in the background.
         _file.Flush();
         _isKept = true;

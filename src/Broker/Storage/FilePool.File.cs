@@ -85,6 +85,12 @@ internal sealed partial class FilePool
             use.File.Preallocate(length);
         }
 
+        public void Backdate(long modifiedMs)
+        {
+            using var use = Use(changes: false);
+            use.File.Backdate(modifiedMs);
+        }
+
         public void Reserve(long offset, long length)
         {
             using var use = Use(changes: false);

@@ -36,7 +36,11 @@ internal sealed class FutureLog(PartitionId partition, LogFolder target, Partiti
             original.EndOffset);
         try
         {
-            if (slice.Length > 0) log.Append(slice.Memory.Span);
+            if (slice.Length > 0)
+            {
+                log.Append(slice.Memory.Span);
+                log.Backdate(original.ClosedAtMs(slice));
+            }
         }
         finally
         {

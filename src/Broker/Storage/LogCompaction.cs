@@ -31,6 +31,14 @@ public sealed class LogCompaction(
 
     private readonly Dictionary<long, Queue<long>> _lastOfProducers = [];
     private readonly Dictionary<long, long> _lastMarkers = [];
+    private byte[]? _emptyEnd;      // the emptied last batch of a segment, while no batch has followed it
+
+    /// <summary>Whether the last batches of expired producers may go.</summary>
+    internal bool ForgetsProducers { get; init; } = true;
+
+    /// <summary>The offset after the last tombstone, marker or batch of an expired producer that is gone, or 0.
+    /// </summary>
+    internal long ForgottenBelow { get; private set; }
 
     /// <summary>The offset of the first tombstone that <see cref="Run"/> has kept, or the largest number.</summary>
     internal long FirstTombstone { get; private set; } = long.MaxValue;
@@ -99,7 +107,10 @@ public sealed class LogCompaction(
         do changed |= Rewrite(segments[at++], output, tombstonesBelow);
         while (at < segments.Length && output.Length + segments[at].Size <= settings.SegmentBytes
             && segments[at].NextOffset - segments[first].BaseOffset < int.MaxValue);
-        if (changed || at - first > 1) done.Add(new(segments[first..at], output.Keep(), []));
+        if (_emptyEnd is { } end) output.Add(new(end));
+        _emptyEnd = null;
+        var sources = segments[first..at];
+        if (changed || sources.Length > 1) done.Add(new(sources, output.Keep(sources.Max(one => one.WrittenMs)), []));
     }
 
     /// <summary>Reads a segment to find the latest offset of each key. Also finds the last batches of each
@@ -140,7 +151,7 @@ public sealed class LogCompaction(
 
     /// <summary>Compacts one segment by copying the records that must be kept to <c>output</c>. Returns whether any
     /// record or empty batch was dropped.</summary>
-    /// <remarks>The segment's last batch stays even without records, because it shows where the segment ends. Each
+    /// <remarks>The new file's last batch stays even without records, because it shows where the file ends. Each
     /// producer's last batches and last marker stay too, so that a new replica learns its numbers and epochs.</remarks>
     [Rule("LOG-COMPACT-4")]
     private bool Rewrite(Segment segment, CompactionOutput output, long tombstonesBelow)
@@ -151,25 +162,31 @@ public sealed class LogCompaction(
         {
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
-            var mustStay = scanner.LastOffset == segment.NextOffset - 1 || IsLastOfProducer(batch);
+            var (isLast, mustStay) = (scanner.LastOffset == segment.NextOffset - 1, IsLastOfProducer(batch));
+            _emptyEnd = null;
             if (batch.IsControl)
             {
-                var marker = Transactions.Clean(batch, mustStay);
-                if (!marker.IsEmpty) output.Add(new(marker));
+                var marker = Transactions.Clean(batch, mustStay || isLast);
+                if (marker.IsEmpty) ForgottenBelow = batch.NextOffset;
+                else output.Add(new(marker));
                 changed |= marker != batch.Bytes;
                 continue;
             }
             Transactions.Note(batch);
             var kept = KeptRecords(bytes.Memory, tombstonesBelow, out var count);
-            if (kept is null && (count > 0 || mustStay)) output.Add(batch);
-            else if (count > 0 || mustStay) Write(batch, kept!, count, output);
-            changed |= kept is not null || (count == 0 && !mustStay);
+            changed |= kept is not null || (count == 0 && !mustStay && !isLast);
+            if (count > 0 || mustStay) output.Add(Rebuilt(batch, kept, count));
+            else if (isLast) _emptyEnd = Rebuilt(batch, kept, count).Bytes.ToArray();
+            if (count == 0 && !mustStay && HasExpired(batch)) ForgottenBelow = batch.NextOffset;
         }
         return changed;
     }
 
-    private bool IsLastOfProducer(RecordBatch batch) => batch.ProducerId >= 0 && Transactions.Knows(batch.ProducerId)
-        && (batch.IsControl
+    private bool HasExpired(RecordBatch batch) => batch.ProducerId >= 0 && !Transactions.Knows(batch.ProducerId);
+
+    /// <summary>Which batches of an expired producer are its last isn't known, so that memory has a bound.</summary>
+    private bool IsLastOfProducer(RecordBatch batch) => HasExpired(batch) ? !ForgetsProducers
+        : batch.ProducerId >= 0 && (batch.IsControl
             ? _lastMarkers[batch.ProducerId] == batch.BaseOffset
             : _lastOfProducers[batch.ProducerId].Contains(batch.BaseOffset));
 
@@ -188,7 +205,11 @@ public sealed class LogCompaction(
         {
             var latest = record.HasKey ? Latest.LatestOf(record.Key) : -1;
             var isTombstone = record.HasKey && !record.HasValue;
-            if (!Compaction.Keeps(record.Offset, latest, isTombstone, tombstonesBelow)) continue;
+            if (!Compaction.Keeps(record.Offset, latest, isTombstone, tombstonesBelow))
+            {
+                if (record.Offset >= latest) ForgottenBelow = record.Offset + 1;
+                continue;
+            }
             if (isTombstone) FirstTombstone = Math.Min(FirstTombstone, record.Offset);
             kept.Write(record.Bytes);
             count++;
@@ -196,13 +217,11 @@ public sealed class LogCompaction(
         return count == batch.Count ? null : kept;
     }
 
-    /// <summary>Writes a batch from which compaction has removed records. The batch keeps its offsets, timestamps,
-    /// leader epoch, producer and sequence numbers.</summary>
+    /// <summary>Returns a batch with the records that compaction has kept, where null stands for all. The batch keeps
+    /// its offsets, timestamps, leader epoch, producer and sequence numbers.</summary>
     [Rule("LOG-COMPACT-4")]
-    private static void Write(RecordBatch batch, ArrayBufferWriter<byte> records, int count, CompactionOutput output)
-    {
-        output.Add(new(BatchCompression.Build(batch, count, batch.Compression, records.WrittenSpan)));
-    }
+    private static RecordBatch Rebuilt(RecordBatch batch, ArrayBufferWriter<byte>? records, int count) =>
+        records is null ? batch : new(BatchCompression.Build(batch, count, batch.Compression, records.WrittenSpan));
 
     /// <summary>Decompresses the records of a batch, or returns null if they are unreadable. Compaction keeps an
     /// unreadable batch unchanged.</summary>

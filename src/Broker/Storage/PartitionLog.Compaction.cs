@@ -20,10 +20,12 @@ public sealed partial class PartitionLog
     /// <param name="nowMs">The current time.</param>
     /// <param name="rules">Decides which markers go. Without it, all stay.</param>
     /// <param name="bufferBytes">The most memory for the keys.</param>
+    /// <param name="mayForget">Whether tombstones, markers and the last batches of producers may go.</param>
     internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs, Replica? rules = null,
-        long bufferBytes = OffsetMap.DefaultBytes)
+        long bufferBytes = OffsetMap.DefaultBytes, bool mayForget = true)
     {
-        var below = Compaction.TombstonesBelow(_progress.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
+        var keptMs = Settings.Compaction.TombstonesKeptMs;
+        var below = mayForget ? Compaction.TombstonesBelow(_progress.Passes, keptMs, nowMs) : 0;
         var count = CountCleanable(Math.Min(upTo, RecoveryPoint), below, nowMs);
         if (count == 0) return null;
         var segments = _segments[..count].ToImmutableArray();
@@ -32,7 +34,8 @@ public sealed partial class PartitionLog
         var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable)
         {
             Latest = new(bufferBytes),
-            Transactions = new(rules, Aborted, Producers.Known, nowMs, Settings.Compaction.TombstonesKeptMs),
+            Transactions = new(mayForget ? rules : null, Aborted, Producers.Known, nowMs, keptMs),
+            ForgetsProducers = mayForget,
         };
         return Task.Run(() =>
         {
@@ -44,6 +47,7 @@ public sealed partial class PartitionLog
                 {
                     RewrittenUpTo = end,
                     FirstTombstone = compaction.FirstTombstone,
+                    ForgottenBelow = compaction.ForgottenBelow,
                     RemovedAborts = compaction.Transactions.RemovedAborts,
                 };
             }
@@ -94,12 +98,11 @@ public sealed partial class PartitionLog
         var (before, isPartial) = (Size, IsPartlyDeleted(result));
         LowerLedger(EndOffset);
         if (result.Truncations == _truncations && !result.Segments.IsEmpty) ForgetRemovedMarkers(result);
-        foreach (var compacted in result.Segments)
-        {
-            var at = _segments.IndexOf(compacted.Sources[0]);
-            if (at >= 0 && result.Truncations == _truncations) Replace(at, compacted);
-            CompactionOutput.Delete(_disk, compacted.Path);
-        }
+        if (result.ForgottenBelow > 0) NoteForgotten(result.ForgottenBelow);
+        var present = _segments.ToHashSet();
+        if (result.Truncations == _truncations)
+            Install([.. result.Segments.Where(compacted => present.Contains(compacted.Sources[0]))]);
+        foreach (var compacted in result.Segments) CompactionOutput.Delete(_disk, compacted.Path);
         if (result.Truncations != _truncations) return 0;
         if (!result.Segments.IsEmpty) StoreAborted(Aborted);
         var below = Compaction.TombstonesBelow(_progress.Passes, Settings.Compaction.TombstonesKeptMs, nowMs);
@@ -150,29 +153,35 @@ public sealed partial class PartitionLog
         bool Stays(AbortedTransaction aborted) => !result.RemovedAborts.Contains(aborted.LastOffset);
     }
 
-    /// <summary>Replaces the files of old segments with a compacted file. After a crash at any moment, the broker can
+    /// <summary>Replaces the files of old segments with compacted files. After a crash at any moment, the broker can
     /// still open the log.</summary>
-    /// <remarks>First the old indexes are deleted. Then the new file replaces the first old log file. Finally, the
+    /// <remarks>First the old indexes are deleted. Then each new file replaces its first old log file. Finally, the
     /// other old log files are deleted. After a crash between these steps, the broker finds a complete log and rebuilds
-    /// the indexes.</remarks>
+    /// the indexes. All files take each step together, so that they share the folder's flush.</remarks>
     [Rule("LOG-COMPACT-5")]
-    private void Replace(int at, CompactedSegment compacted)
+    private void Install(List<CompactedSegment> all)
     {
-        var first = compacted.Sources[0];
-        foreach (var source in compacted.Sources)
+        if (all.Count == 0) return;
+        foreach (var source in all.SelectMany(compacted => compacted.Sources))
         {
             source.Dispose();
             _disk.Delete(Segment.PathOf(Folder, source.BaseOffset, Segment.IndexSuffix));
             _disk.Delete(Segment.PathOf(Folder, source.BaseOffset, Segment.TimeIndexSuffix));
         }
         _disk.FlushFolder(Folder);
-        _disk.Rename(compacted.Path, Segment.PathOf(Folder, first.BaseOffset, Segment.LogSuffix));
+        foreach (var (sources, path, _) in all)
+            _disk.Rename(path, Segment.PathOf(Folder, sources[0].BaseOffset, Segment.LogSuffix));
         _disk.FlushFolder(Folder);
-        foreach (var source in compacted.Sources[1..])
+        foreach (var source in all.SelectMany(compacted => compacted.Sources[1..]))
             _disk.Delete(Segment.PathOf(Folder, source.BaseOffset, Segment.LogSuffix));
 
-        var segment = Segment.Create(_disk, Folder, first.BaseOffset, exists: true);
-        segment.BeginIndexing();
+        var segments = all.ConvertAll(one => Segment.Create(_disk, Folder, one.Sources[0].BaseOffset, exists: true));
+        Segment.BeginIndexing(segments);
+        foreach (var (segment, compacted) in segments.Zip(all)) Index(segment, compacted);
+    }
+
+    private void Index(Segment segment, CompactedSegment compacted)
+    {
         segment.BeginGathering();
         foreach (var (lastOffset, maxTimestamp, position, size) in CompactionOutput.BatchesOf(_disk, compacted.Path))
             segment.IndexBatch(lastOffset, maxTimestamp, position, size, Settings.IndexIntervalBytes);
@@ -181,6 +190,7 @@ public sealed partial class PartitionLog
             throw new IOException($"{segment.FullPath}: the disk has lost the list of its batches. A start mends that");
         segment.Seal();
         segment.EndIndexing();
+        var at = _segments.IndexOf(compacted.Sources[0]);
         _segments.RemoveRange(at, compacted.Sources.Length);
         _segments.Insert(at, segment);
         _cursors.Clear();
@@ -206,6 +216,9 @@ public sealed record CompactionResult(ImmutableArray<CompactedSegment> Segments,
 
     /// <inheritdoc cref="LogCompaction.FirstTombstone"/>
     internal long FirstTombstone { get; init; } = long.MaxValue;
+
+    /// <inheritdoc cref="LogCompaction.ForgottenBelow"/>
+    internal long ForgottenBelow { get; init; }
 
     /// <inheritdoc cref="TransactionCleaning.RemovedAborts"/>
     internal IReadOnlySet<long> RemovedAborts { get; init; } = ImmutableHashSet<long>.Empty;

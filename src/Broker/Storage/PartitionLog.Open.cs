@@ -26,7 +26,7 @@ public sealed partial class PartitionLog
     {
         disk.CreateFolder(folder);
         if (!stoppedCleanly) disk.FlushFolder(folder);
-        var names = disk.List(folder);
+        var names = SegmentRemoval.Finish(disk, folder);
         var bases = BaseOffsets(disk, folder, names);
         // Whoever has deleted a segment's indexes may have deleted its aborted transactions too.
         var indexedUpTo = bases.FirstOrDefault(

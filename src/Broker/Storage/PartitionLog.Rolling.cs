@@ -62,10 +62,8 @@ public sealed partial class PartitionLog
         if (Active.OffsetIndex.Count >= Settings.SegmentIndexBytes / OffsetEntryBytes) return true;
         // Sealing a segment takes one more entry.
         if (Active.TimeIndex.Count + 1 >= Settings.SegmentIndexBytes / TimeEntryBytes) return true;
-        var waited = Active.FirstTimestamp >= 0 && first.MaxTimestamp >= 0
-            ? first.MaxTimestamp - Active.FirstTimestamp
-            : _clock.WallMs - _activeSinceMs;
-        return waited > MaxSegmentAgeMs();
+        var span = Active.FirstTimestamp >= 0 ? first.MaxTimestamp - Active.FirstTimestamp : 0;
+        return Math.Max(span, _clock.WallMs - _activeSinceMs) > MaxSegmentAgeMs();
     }
 
     private long MaxSegmentAgeMs()

@@ -29,6 +29,7 @@ public sealed partial class PartitionLog : IDisposable
         StartOffset = Math.Clamp(startOffset, segments[0].BaseOffset, EndOffset);
         RecoveryPoint = Math.Min(recoveryPoint, EndOffset);
         _activeSinceMs = clock.WallMs;
+        Horizon = new(EndOffset, Math.Max(1, clock.WallMs));
     }
 
     /// <summary>The name of the log's folder in the log directory.</summary>
@@ -58,7 +59,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>Contains the end offset, the size and the age of each segment. Retention and compaction use this
     /// data.</summary>
     public IReadOnlyList<SegmentShape> Shapes =>
-        [.. _segments.Select(segment => new SegmentShape(segment.NextOffset, segment.Size, segment.AgedFromMs))];
+        [.. _segments.Select(one => new SegmentShape(one.NextOffset, one.Size, one.AgedFromMs(_clock.WallMs)))];
 
     public int SegmentCount => _segments.Count;
 
@@ -135,6 +136,7 @@ public sealed partial class PartitionLog : IDisposable
             throw new ArgumentException(
                 $"{Folder}: {first.ToString()} overlaps the log, which ends at offset {EndOffset}", nameof(batches));
         Settle();
+        var hasGap = FirstGapIn(batches, EndOffset) < long.MaxValue;
         for (int bytes; !batches.IsEmpty; batches = batches[bytes..])
         {
             RollFor(new(batches), batches.Length);
@@ -145,6 +147,19 @@ public sealed partial class PartitionLog : IDisposable
             Active.Append(batches[..bytes], Settings.IndexIntervalBytes);
             NoteProducers(batches[..bytes]);
         }
+        if (hasGap) NoteForgotten(EndOffset);
+    }
+
+    /// <summary>Returns the time of the last append to the segment of some batches, or −1 if it isn't closed.</summary>
+    internal long ClosedAtMs(RecordSlice read) =>
+        _segments[IndexOf(read.NextOffset - 1)] is var segment && segment != Active ? segment.WrittenMs : -1;
+
+    /// <summary>Gives the batches that were just copied the age that they have in their source.</summary>
+    /// <param name="appendedMs">The source's <see cref="ClosedAtMs"/>.</param>
+    [Rule("LOG-RETAIN-4")]
+    internal void Backdate(long appendedMs)
+    {
+        if (appendedMs >= 0 && appendedMs < _clock.WallMs) Active.Backdate(appendedMs);
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets. The change is on disk when this
@@ -165,9 +180,12 @@ public sealed partial class PartitionLog : IDisposable
             _cursors.Clear();
             _producerFiles.DropSnapshots(other => other > offset);
             _disk.FlushFolder(Folder);      // Not even a snapshot that was dropped earlier may come back.
-            while (_segments.Count > 1 && Active.BaseOffset >= offset) DeleteLast();
             if (offset <= StartOffset) ReplaceAll(offset);
-            else Active.Truncate(kept);
+            else
+            {
+                DeleteFrom(IndexOf(offset - 1) + 1);
+                Active.Truncate(kept);
+            }
             Active.Log.Flush();
             (RecoveryPoint, StartOffset, _highWatermark) =
                 (Math.Min(RecoveryPoint, end), Math.Min(StartOffset, end), Math.Min(_highWatermark, end));
@@ -216,14 +234,14 @@ public sealed partial class PartitionLog : IDisposable
         if (LosesSegmentAt(offset)) LowerLedger(EndOffset);
         StartOffset = Math.Min(offset, EndOffset);
         if (StartOffset == EndOffset && Active.Size > 0) Roll(EndOffset);
-        while (_segments.Count > 1 && _segments[1].BaseOffset <= StartOffset)
+        var gone = _segments[..IndexOf(StartOffset)];
+        if (gone.Count > 0) _cursors.Clear();
+        SegmentRemoval.Run(_disk, Folder, gone, segment =>
         {
-            _cursors.Clear();
-            if (keepsFiles) kept.Add(_segments[0].SetAside());
-            _segments[0].Delete();
+            if (keepsFiles) kept.Add(segment.SetAside());
+            segment.Delete();
             _segments.RemoveAt(0);
-            _disk.FlushFolder(Folder);      // Otherwise it could come back torn, or without the next one.
-        }
+        });
         _producerFiles.DropSnapshots(other => other < _segments[0].BaseOffset);
         _producerFiles.DeleteAborted(other => other < _segments[0].BaseOffset);
         // The start is stored later, so a crash can bring back the rest of the first segment, which needs its epochs.
@@ -334,16 +352,16 @@ public sealed partial class PartitionLog : IDisposable
         return at;
     }
 
-    private void DeleteLast()
-    {
-        Active.Delete();
-        _segments.RemoveAt(_segments.Count - 1);
-        _disk.FlushFolder(Folder);
-    }
+    private void DeleteFrom(int first) =>
+        SegmentRemoval.Run(_disk, Folder, [.. Enumerable.Reverse(_segments[first..])], segment =>
+        {
+            segment.Delete();
+            _segments.RemoveAt(_segments.Count - 1);
+        });
 
     private void ReplaceAll(long offset)
     {
-        while (_segments.Count > 0) DeleteLast();
+        DeleteFrom(0);
         _segments.Add(Segment.Create(_disk, Folder, offset));
         _disk.FlushFolder(Folder);
     }

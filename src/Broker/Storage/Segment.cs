@@ -50,10 +50,6 @@ public sealed class Segment : IDisposable
     /// <summary>The largest timestamp of the segment's records, or −1 if no record has a timestamp.</summary>
     public long MaxTimestamp { get; private set; } = -1;
 
-    /// <summary>The time from which the segment's age is measured for retention. This is the largest timestamp of the
-    /// records, or the file's modification time if the records have no timestamps.</summary>
-    public long AgedFromMs => MaxTimestamp >= 0 || Size == 0 ? MaxTimestamp : WrittenMs;
-
     /// <summary>The time of the last write to the log file. It is known for a closed segment, so that a check of all
     /// segments' ages doesn't call the disk for each.</summary>
     internal long WrittenMs => _writtenMs ??= Log.ModifiedMs;
@@ -67,7 +63,7 @@ public sealed class Segment : IDisposable
     /// <summary>The length of the log file without preallocated space.</summary>
     internal long Length => _isPreallocated ? Size : Log.Length;
 
-    /// <summary>Whether <see cref="BeginIndexing"/> has had no end yet, perhaps because of a crash.</summary>
+    /// <summary>Whether <see cref="BeginIndexing()"/> has had no end yet, perhaps because of a crash.</summary>
     internal bool IsIndexing { get; private set; }
 
     /// <summary>The end of the bytes that a socket may still read from the log file.</summary>
@@ -113,6 +109,19 @@ public sealed class Segment : IDisposable
     public static string PathOf(string folder, long baseOffset, string suffix) =>
         string.Create(CultureInfo.InvariantCulture, $"{folder}/{baseOffset:D20}{suffix}");
 
+    /// <summary>Returns the time of the last append, or −1 if the segment is empty. A later timestamp that has passed
+    /// counts instead, because the machine's date may have been behind when the file was written.</summary>
+    [Rule("LOG-RETAIN-4")]
+    internal long AgedFromMs(long nowMs) =>
+        Size == 0 ? -1 : MaxTimestamp <= nowMs ? Math.Max(WrittenMs, MaxTimestamp) : WrittenMs;
+
+    /// <summary>Sets the time of the last append.</summary>
+    internal void Backdate(long writtenMs)
+    {
+        Log.Backdate(writtenMs);
+        _writtenMs = writtenMs;
+    }
+
     /// <summary>Appends complete batches to the segment. Also adds index entries at regular intervals.</summary>
     public void Append(ReadOnlySpan<byte> batches, int indexInterval)
     {
@@ -144,11 +153,15 @@ public sealed class Segment : IDisposable
 
     /// <summary>Precedes the rewriting of indexes that a start would otherwise trust.</summary>
     [Rule("LOG-RECOVER-6")]
-    internal void BeginIndexing()
+    internal void BeginIndexing() => BeginIndexing([this]);
+
+    /// <summary>Does that for segments of one log, with one flush.</summary>
+    internal static void BeginIndexing(List<Segment> segments)
     {
-        _disk.Open(PathOf(Folder, BaseOffset, IndexingSuffix), create: true).Dispose();
-        _disk.FlushFolder(Folder);
-        IsIndexing = true;
+        var (disk, folder) = (segments[0]._disk, segments[0].Folder);
+        foreach (var one in segments) disk.Open(PathOf(folder, one.BaseOffset, IndexingSuffix), create: true).Dispose();
+        disk.FlushFolder(folder);
+        foreach (var one in segments) one.IsIndexing = true;
     }
 
     [Rule("LOG-RECOVER-6")]
@@ -289,10 +302,11 @@ public sealed class Segment : IDisposable
     public void Seal()
     {
         TimeIndex.Add(MaxTimestamp, _maxTimestampOffset);
-        var hasZeros = _isPreallocated;
-        if (hasZeros || _reservedUpTo > Size) CutTail();
+        var (hasZeros, writtenMs) = (_isPreallocated, WrittenMs);
+        if (!hasZeros && _reservedUpTo <= Size) return;
+        CutTail();
+        Backdate(writtenMs);
         if (hasZeros) Log.Flush();        // Recovery takes zeros at the end of a sealed segment for damage.
-        _writtenMs ??= Log.ModifiedMs;
     }
 
     /// <summary>Flushes all files of the segment to disk.</summary>

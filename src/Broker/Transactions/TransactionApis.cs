@@ -1,4 +1,5 @@
 using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
 using Reference.Broker.Groups;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
@@ -28,9 +29,9 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
 
     /// <summary>What leaders ask this broker's coordinators to add.</summary>
     private Batcher<(string, ProducerIdentity), PartitionId, Reply> Additions =>
-        LazyInitializer.EnsureInitialized(ref field, () => new(AddAsync));
+        LazyInitializer.EnsureInitialized(ref field, () => new((to, partitions) => AddAsync(to, partitions, 0)));
 
-    public async Task<InitProducerIdResponse> InitAsync(InitProducerIdRequest r, short version)
+    public async Task<InitProducerIdResponse> InitAsync(InitProducerIdRequest r, Caller caller)
     {
         if (r.ProducerId < 0 != r.ProducerEpoch < 0) return new() { Error = ErrorCode.InvalidRequest };
         if (r.TransactionalId is not { Length: > 0 } id) return await producerIds.AnswerAsync(r).ConfigureAwait(false);
@@ -39,18 +40,22 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
 
         ProducerIdentity? current = r.ProducerId < 0 ? null : new(r.ProducerId, r.ProducerEpoch);
         var reply = await Ask(id, (token, now) => new InitRequested(
-            token, id, r.TransactionTimeoutMs, current, spare, now)).ConfigureAwait(false);
+            token, id, r.TransactionTimeoutMs, current, spare, now)
+        {
+            Connection = caller.Connection,
+        }).ConfigureAwait(false);
         return new()
         {
-            Error = ErrorOf(reply, version >= FirstInitVersionWithFenced),
+            Error = ErrorOf(reply, caller.Version >= FirstInitVersionWithFenced),
             ProducerId = reply.Producer.Id,
             ProducerEpoch = reply.Producer.Epoch,
         };
     }
 
     /// <summary>Handles AddPartitionsToTxn. Producers send the versions up to 3, and brokers the later ones.</summary>
-    public async Task<AddPartitionsToTxnResponse> AddPartitionsAsync(AddPartitionsToTxnRequest r, short version)
+    public async Task<AddPartitionsToTxnResponse> AddPartitionsAsync(AddPartitionsToTxnRequest r, Caller caller)
     {
+        var version = caller.Version;
         await cluster.WaitForMetadataAsync().ConfigureAwait(false);
         if (version >= FirstVersionForBrokers)
             return new()
@@ -65,23 +70,23 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
             ProducerEpoch = r.ProducerEpoch,
             Topics = r.Topics,
         };
-        return new() { Topics = (await AddAsync(one, version).ConfigureAwait(false)).Topics };
+        return new() { Topics = (await AddAsync(one, version, caller.Connection).ConfigureAwait(false)).Topics };
     }
 
     /// <summary>Handles AddOffsetsToTxn, which adds the group's partition of the offsets topic.</summary>
-    public async Task<AddOffsetsToTxnResponse> AddOffsetsAsync(AddOffsetsToTxnRequest r, short version)
+    public async Task<AddOffsetsToTxnResponse> AddOffsetsAsync(AddOffsetsToTxnRequest r, Caller caller)
     {
         await lookup.EnsureAsync(InternalTopics.ConsumerOffsets).ConfigureAwait(false);
         if (CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, r.GroupId) is not { } partition)
             return new() { Error = ErrorCode.CoordinatorLoadInProgress };
-        var reply = await Ask(r.TransactionalId, (token, now) => new AddRequested(
-            token, r.TransactionalId, new(r.ProducerId, r.ProducerEpoch), [partition], now)).ConfigureAwait(false);
-        return new() { Error = ErrorOf(reply, version >= FirstVersionWithFenced) };
+        var reply = await AddAsync((r.TransactionalId, new(r.ProducerId, r.ProducerEpoch)), [partition],
+            caller.Connection).ConfigureAwait(false);
+        return new() { Error = ErrorOf(reply, caller.Version >= FirstVersionWithFenced) };
     }
 
-    public async Task<EndTxnResponse> EndAsync(EndTxnRequest r, short version)
+    public async Task<EndTxnResponse> EndAsync(EndTxnRequest r, Caller caller)
     {
-        var raisesEpoch = version >= FirstVersionOfSecondStep;
+        var raisesEpoch = caller.Version >= FirstVersionOfSecondStep;
         var mayRunOut = raisesEpoch && r.ProducerEpoch + 1 >= host.Settings.LastEpoch;
         if ((mayRunOut ? await producerIds.NextAsync().ConfigureAwait(false) : -1) is not { } spare)
             return new() { Error = ErrorCode.CoordinatorNotAvailable };
@@ -91,10 +96,11 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         {
             RaisesEpoch = raisesEpoch,
             SpareId = spare,
+            Connection = caller.Connection,
         }).ConfigureAwait(false);
         return new()
         {
-            Error = ErrorOf(reply, version >= FirstVersionWithFenced),
+            Error = ErrorOf(reply, caller.Version >= FirstVersionWithFenced),
             ProducerId = reply.Producer.Id,
             ProducerEpoch = reply.Producer.Epoch,
         };
@@ -175,7 +181,7 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         return response?.Transactions.FirstOrDefault();
     }
 
-    private async Task<TransactionErrors> AddAsync(TransactionPartitions t, short version)
+    private async Task<TransactionErrors> AddAsync(TransactionPartitions t, short version, long connection = 0)
     {
         var (id, producer) = (t.TransactionalId, new ProducerIdentity(t.ProducerId, t.ProducerEpoch));
         var results = t.VerifyOnly ? PartitionErrors.OfAsync(t.Topics, VerifyOne) : AddAll();
@@ -193,7 +199,9 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
                 return PartitionErrors.Of(
                     partitions, p => Objection(view, p, version) ?? ErrorCode.OperationNotAttempted);
             var (isBroker, transaction) = (version >= FirstVersionForBrokers, (id, producer));
-            var adding = isBroker ? Additions.SendAsync(transaction, partitions) : AddAsync(transaction, partitions);
+            var adding = isBroker
+                ? Additions.SendAsync(transaction, partitions)
+                : AddAsync(transaction, partitions, connection);
             if (isBroker && !await clock.IsDoneWithin(adding, BrokerHoldMs).ConfigureAwait(false))
                 return PartitionErrors.Of(partitions, _ => ErrorCode.ConcurrentTransactions);
             var reply = await adding.ConfigureAwait(false);
@@ -201,10 +209,12 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         }
     }
 
-    private Task<Reply> AddAsync((string Id, ProducerIdentity Producer) to, IEnumerable<PartitionId> partitions)
+    private Task<Reply> AddAsync(
+        (string Id, ProducerIdentity Producer) to, IEnumerable<PartitionId> partitions, long connection)
     {
         var added = partitions.ToImmutableSortedSet();
-        return Ask(to.Id, (token, now) => new AddRequested(token, to.Id, to.Producer, added, now));
+        return Ask(to.Id,
+            (token, now) => new AddRequested(token, to.Id, to.Producer, added, now) { Connection = connection });
     }
 
     private static ErrorCode? Objection(ClusterView view, PartitionId partition, short version)
@@ -214,10 +224,13 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         return CoordinatorLookup.LeaderOf(view, partition) is null ? ErrorCode.UnknownTopicOrPartition : null;
     }
 
-    private static ErrorCode ErrorOf(Reply reply, bool knowsFenced) =>
-        reply.Error == TransactionError.ProducerFenced && !knowsFenced
-            ? ErrorCode.InvalidProducerEpoch
-            : (ErrorCode)reply.Error;
+    private static ErrorCode ErrorOf(Reply reply, bool knowsFenced) => reply.Error switch
+    {
+        TransactionError.ReplacedConnection => throw new MalformedRequestException(
+            "a request of a transaction has arrived on a connection that its producer may have given up"),
+        TransactionError.ProducerFenced when !knowsFenced => ErrorCode.InvalidProducerEpoch,
+        var error => (ErrorCode)error,
+    };
 
     private Task<Reply> Ask(string id, Func<long, long, TransactionRequest> request) =>
         CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.TransactionState, id) is { } log

@@ -37,6 +37,9 @@ internal sealed class TransactionHost
     /// <summary>Returns whether the cluster's <c>transaction.version</c> asks for flexible records.</summary>
     public required Func<bool> WritesFlexible { get; init; }
 
+    /// <inheritdoc cref="Connections.KafkaServer.LastConnection"/>
+    public required Func<long> LastConnection { get; init; }
+
     /// <summary>How many transactions the coordinators have committed and aborted. Belongs to the loop.</summary>
     public (long Committed, long Aborted) Completed { get; set; }
 
@@ -79,7 +82,7 @@ internal sealed class TransactionHost
                 SetAlarm(alarm, Loop.Settings.TransactionTimeoutCheckIntervalMs);
                 break;
             default:
-                TakeEverywhere(new IdExpiryDue(Loop.NowMs));
+                TakeEverywhere(new IdExpiryDue(Loop.ConfirmedNowMs()));
                 SetAlarm(alarm, Loop.Settings.TransactionalIdExpirationCheckIntervalMs);
                 break;
         }

@@ -26,7 +26,8 @@ internal sealed class TransactionPartition(
 
     public int Epoch => State.Epoch;
 
-    public void ChangeTerm(int epoch, bool leads) => Take(leads ? new TermBegan(epoch) : new TermEnded(epoch));
+    public void ChangeTerm(int epoch, bool leads) =>
+        Take(leads ? new TermBegan(epoch) { LastConnection = host.LastConnection() } : new TermEnded(epoch));
 
     public void Take(TransactionInput input)
     {

@@ -56,7 +56,7 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         for (var left = Dice.Below(Small); left > 0; left--)
         {
             end += 1 + Dice.Below(2);
-            segments.Add(new(end, Bytes: 1 + Dice.Below(3), MaxTimestampMs: Dice.Below(Small)));
+            segments.Add(new(end, Bytes: 1 + Dice.Below(3), AppendedMs: Dice.Below(Small)));
         }
         if (segments.Count == 0 || Dice.OneIn(3)) segments.Add(new(end + Dice.Below(2), Bytes: 0, -1));
         Note(() => string.Join(", ", segments));
@@ -77,7 +77,7 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         Reach(Deleted, gone > 0);
 
         bool MayGo(int at) => segments[at].Bytes > 0 && segments[at].EndOffset <= committed
-            && ((settings.Ms >= 0 && nowMs - segments[at].MaxTimestampMs > settings.Ms)
+            && ((settings.Ms >= 0 && nowMs - segments[at].AppendedMs > settings.Ms)
                 || (settings.Bytes >= 0 && segments.Skip(at + 1).Sum(segment => segment.Bytes) >= settings.Bytes));
     }
 
@@ -91,7 +91,7 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         Note(() => $"the log is compacted below {dirtyFrom}; with {settings}, compaction takes {count} segments");
         var ready = segments.SkipLast(1).TakeWhile(segment => segment.EndOffset <= committed
             && (segment.EndOffset <= dirtyFrom
-            || Math.Max(0, nowMs - segment.MaxTimestampMs) >= settings.MinLagMs)).ToList();
+            || Math.Max(0, nowMs - segment.AppendedMs) >= settings.MinLagMs)).ToList();
         var dirty = ready.Where(segment => segment.EndOffset > dirtyFrom).Sum(segment => segment.Bytes);
         Require("LOG-COMPACT-1",
             "compaction takes the closed, committed and old segments, once enough of them is dirty",

@@ -325,6 +325,18 @@ public sealed class FileDisk : IDisk, IDisposable
 
         public void Reserve(long offset, long length) => Posix.Reserve(handle, offset, length);
 
+        public void Backdate(long modifiedMs)
+        {
+            try
+            {
+                File.SetLastWriteTimeUtc(handle, DateTime.UnixEpoch.AddMilliseconds(modifiedMs));
+            }
+            catch (Exception e) when (DiskException.CanExplain(e))
+            {
+                // Only a file's owner may do this.
+            }
+        }
+
         public void Flush()
         {
             try

@@ -106,6 +106,12 @@ public interface IFile : IDisposable
         // Only a real file system gains from it.
     }
 
+    /// <summary>Sets <see cref="ModifiedMs"/> to an earlier time, if the system allows that.</summary>
+    void Backdate(long modifiedMs)
+    {
+        // The file then merely seems younger.
+    }
+
     /// <summary>Brings some bytes into the page cache, and returns a file from which a connection can send them
     /// without a copy. That file stays open until it is disposed itself. Returns null if the system can't do this.
     /// </summary>

@@ -294,6 +294,8 @@ internal class MemoryDisk(IClock clock) : IDisk
             return disk.ReportsFlushEarly(path) ? Task.CompletedTask : flush;
         }
 
+        public void Backdate(long modifiedMs) => file.ModifiedMs = modifiedMs;
+
         public void Reserve(long offset, long length)
         {
             disk.BeforeCall(path, CallKind.NeverFails);

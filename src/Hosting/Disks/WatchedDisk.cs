@@ -227,6 +227,11 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
             using (disk.Begin("resize", Path)) file.Preallocate(length);
         }
 
+        public void Backdate(long modifiedMs)
+        {
+            using (disk.Begin("date", Path)) file.Backdate(modifiedMs);
+        }
+
         public void Reserve(long offset, long length)
         {
             using (disk.Begin("resize", Path)) file.Reserve(offset, length);

@@ -82,11 +82,31 @@ public partial class Coordinator
             .Where(g => !s.PendingOffsets.Any(p => p.Group == g.Name));
         foreach (var group in unused)
         {
+            var sinceMs = group.Kind.UnusedSinceMs(group);
             ImmutableArray<TopicPartition> old =
-                [.. group.Offsets.Where(o => IsExpired(group, o.Value, i.NowMs)).Select(o => o.Key)];
+                [.. group.Offsets.Where(o => IsExpired(o.Value, sinceMs, i.NowMs)).Select(o => o.Key)];
             var isLast = old.Length == group.Offsets.Count;
             if (old.IsEmpty && !isLast) continue;
             step = step.Then(after => Expire(after, group.Name, old, isLast));
+        }
+        return step.Then(after => ExpireUnsubscribed(after, i.NowMs));
+    }
+
+    /// <summary>The coordinator deletes a live group's expired offsets in topics that no member reads any more. It
+    /// spares a partition for which a commit is under way.</summary>
+    [Rule("GROUP-EXPIRE-2")]
+    private Step ExpireUnsubscribed(CoordinatorState s, long nowMs)
+    {
+        var changing = s.Appends.Values.OfType<StoreOffsets>().SelectMany(p => p.Offsets.Keys, (p, at) => (p.Group, at))
+            .Concat(s.UndecidedOffsets().Select(o => (o.Group, o.Partition))).ToLookup(pair => pair);
+        var step = new Step(s, []);
+        foreach (var group in s.Groups.Values.Where(g => g.Kind.HasSettledTopics(g)))
+        {
+            var old = group.Offsets.Where(o => IsExpired(o.Value, unusedSinceMs: 0, nowMs)).Select(o => o.Key)
+                .Where(at => !changing.Contains((group.Name, at))).ToList();
+            foreach (var topics in old is [] ? [] : group.Kind.TopicsInUse(group))
+                old.RemoveAll(at => topics?.Contains(at.Topic) ?? true);
+            if (old is not []) step = step.Then(after => Expire(after, group.Name, [.. old], isLast: false));
         }
         return step;
     }
@@ -95,9 +115,9 @@ public partial class Coordinator
         Append(s, new StoreExpiry(group, offsets) { KeepsGroup = !isLast },
             [.. TombstonesOf(group, offsets), .. isLast ? (GroupRecord[])[new GenerationRecord(group, null)] : []]);
 
-    private bool IsExpired(Group group, CommittedOffset offset, long nowMs) => offset.ExpiresMs is { } chosen
+    private bool IsExpired(CommittedOffset offset, long unusedSinceMs, long nowMs) => offset.ExpiresMs is { } chosen
         ? nowMs >= chosen
-        : nowMs - Math.Max(offset.CommittedMs, group.Kind.UnusedSinceMs(group)) >= settings.OffsetsRetentionMs;
+        : nowMs - Math.Max(offset.CommittedMs, unusedSinceMs) >= settings.OffsetsRetentionMs;
 
     private static IEnumerable<GroupRecord> TombstonesOf(string group, IEnumerable<TopicPartition> partitions) =>
         partitions.Select(p => new OffsetRecord(group, p, null));

@@ -91,7 +91,7 @@ public partial class Coordinator
                 var group = s.Groups.GetValueOrDefault(name) ?? Group.New(name, nowMs);
                 var offsets = group.Offsets.SetItems(run.Select(o => KeyValuePair.Create(o.Partition, o.Offset)));
                 s = Supersede(s, name, run.Select(o => o.Partition))
-                    .With(group with { Offsets = offsets, UsesTransactions = true });
+                    .With(group with { Offsets = offsets });
             }
         }
         return s;
@@ -119,13 +119,10 @@ public partial class Coordinator
     protected virtual IEnumerable<TopicPartition> Unstable(CoordinatorState s, string group) =>
         s.UndecidedOffsets().Where(o => o.Group == group).Select(o => o.Partition);
 
-    /// <summary>Returns whether an OffsetFetch must wait until a new write is committed. A deposed coordinator can't
-    /// commit one, so it can't return an offset that its successor has advanced.</summary>
-    /// <remarks>Groups without transactions don't wait, so their consumers can still fetch offsets while the log is
-    /// unwritable.</remarks>
+    /// <summary>Returns whether an OffsetFetch must wait until this broker is confirmed as the log's leader. Otherwise
+    /// a deposed coordinator could return an offset that its successor has advanced.</summary>
     [Rule("TXN-OFFSETS-5")]
-    protected virtual bool MustConfirmLeadership(CoordinatorState s, OffsetsRequested i) =>
-        i.RequiresStable && s.Groups.GetValueOrDefault(i.Group) is { UsesTransactions: true };
+    protected virtual bool MustConfirmLeadership(CoordinatorState s, OffsetsRequested i) => i.RequiresStable;
 
     /// <summary>Reports every offset as unstable. All clients then ask again, while COORDINATOR_NOT_AVAILABLE would
     /// stall a consumer of librdkafka.</summary>

@@ -18,6 +18,9 @@ internal closed partial record GroupKind : IFingerprinted
     /// <summary>Returns the time from which the retention of an unused group's offsets counts.</summary>
     public abstract long UnusedSinceMs(Group group);
 
+    /// <summary>Whether the group has members, and <see cref="TopicsInUse"/> has all that they want to read.</summary>
+    public abstract bool HasSettledTopics(Group group);
+
     /// <summary>Returns the members' sets of topics, with null for a subscription that can't be parsed.</summary>
     public abstract IEnumerable<ImmutableSortedSet<string>?> TopicsInUse(Group group);
 }

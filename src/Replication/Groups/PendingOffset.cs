@@ -14,7 +14,8 @@ public sealed partial record StorePendingOffsets(string Group, long Token, long 
 public sealed partial record StoreMarker(long Token, long ProducerId, bool Commit) : PendingAppend("");
 
 /// <summary>A pending write that changes nothing, and only shows that this broker still leads the log. An OffsetFetch
-/// with <c>require_stable</c> waits for it.</summary>
+/// with <c>require_stable</c> waits for it. The host reports it as done without writing if the ensemble shows the same.
+/// </summary>
 internal sealed partial record ConfirmLeadership(string Group, long Token, ImmutableArray<TopicPartition>? Partitions)
     : PendingAppend(Group)
 {

@@ -59,10 +59,6 @@ public sealed partial record Group(
     /// <summary>A <see cref="ConsumerGroup"/> has members of its own, and looks empty to the classic rules.</summary>
     internal GroupKind Kind { get; init; } = ClassicGroup.Plain;
 
-    /// <summary>Whether a transaction has committed offsets of this group. A reload forgets this if compaction has
-    /// removed those offsets.</summary>
-    internal bool UsesTransactions { get; init; }
-
     internal (string Type, string State) Status => Kind.Status(this);
 
     internal IEnumerable<string> MemberIds => Kind.Clients(this).Select(member => member.Id);
@@ -77,8 +73,7 @@ public sealed partial record Group(
             ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty, nowMs, 0, null, false, false);
 
     /// <summary>Returns a new group with this group's name and offsets.</summary>
-    internal Group WithOnlyOffsets(long nowMs) =>
-        New(Name, nowMs) with { Offsets = Offsets, UsesTransactions = UsesTransactions };
+    internal Group WithOnlyOffsets(long nowMs) => New(Name, nowMs) with { Offsets = Offsets };
 
     /// <summary>Returns an empty dictionary whose keys are sorted by their character codes. This order is the same on
     /// every machine.</summary>

@@ -37,7 +37,7 @@ public static class Compaction
             var segment = segments[count];
             isDirty |= segment.EndOffset > dirtyFrom;
             if (segment.EndOffset > upTo) break;
-            if (isDirty && settings.MinLagMs > 0 && nowMs - segment.MaxTimestampMs < settings.MinLagMs) break;
+            if (isDirty && settings.MinLagMs > 0 && nowMs - segment.AppendedMs < settings.MinLagMs) break;
             all += segment.Bytes;
             if (isDirty) dirty += segment.Bytes;
         }

@@ -135,6 +135,12 @@ public sealed partial record FetchReceived(
 public sealed partial record FetchAnswered(LeaderEpoch LeaderEpoch, long Offset, ReplicaError Error, long HighWatermark,
     long LogStart, ImmutableArray<Batch> Batches) : ReplicaInput
 {
+    /// <summary>The offset from which on compaction has removed records, between the batches or in them.</summary>
+    internal long FirstGap { get; init; } = long.MaxValue;
+
+    /// <summary>What the leader's log may have forgotten when these batches were read.</summary>
+    internal Horizon Horizon { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => Error == ReplicaError.None
         ? $"FETCHED epoch {LeaderEpoch} from {Offset}: {string.Join(' ', Batches)} hw {HighWatermark} start {LogStart}"

@@ -151,8 +151,9 @@ public partial class Replica
         if (i.LogStart == s.Log.End && i.Batches is [var first, ..] && first.BaseOffset < i.LogStart)
             return ResetLogToBatch(s, i, first.BaseOffset);
         if (!ContinuesLog(s, i.Batches)) return OnOutOfRange(s, i.LogStart);
+        if (MayHaveMissedForgotten(s, i)) return CopyAnew(s, i);
 
-        return AppendBatches(s, i.Batches)
+        return AppendBatches(NoteCopying(s, i), i.Batches)
             .Then(next => AdoptLeaderOffsets(next, i.HighWatermark, i.LogStart))
             .Then(FetchNext);
     }

@@ -34,6 +34,7 @@ public partial class Replica
             MayLackRecords = s.MayLackRecords && i.State.Leader != me && !i.State.Restarted.Contains(me)
                 && (i.State.Isr.Contains(me) || i.State.Elr.Contains(me)),
             AskedEpoch = LeaderEpoch.None,
+            CopiedUnder = i.State.Leader == s.Partition?.Leader ? s.CopiedUnder : 0,
         };
         if (i.State.Leader == me)
             return i.State.LeaderEpoch == s.EnteredEpoch ? Resume(next, i.NowMs) : Lead(next, i.NowMs, null);

@@ -3,14 +3,13 @@ namespace Reference.Replication.Replicas;
 /// <summary>The facts about a log segment that retention and compaction need.</summary>
 /// <param name="EndOffset">The offset after the last record of the segment.</param>
 /// <param name="Bytes">The size of the segment.</param>
-/// <param name="MaxTimestampMs">The latest timestamp among the records, in milliseconds since the Unix epoch. If no
-/// record has a timestamp, this is the time of the last write to the file. The value is −1 if the segment is
+/// <param name="AppendedMs">The time of the last append, in milliseconds since the Unix epoch, or −1 if the segment is
 /// empty.</param>
-public readonly record struct SegmentShape(long EndOffset, long Bytes, long MaxTimestampMs);
+public readonly record struct SegmentShape(long EndOffset, long Bytes, long AppendedMs);
 
 /// <summary>The topic settings that decide how long records are kept.</summary>
-/// <param name="Ms">The age, in milliseconds, after which a segment is deleted (retention.ms). The youngest record
-/// counts. With −1, no segment is too old.</param>
+/// <param name="Ms">The age, in milliseconds, after which a segment is deleted (retention.ms). It counts from the
+/// last append. With −1, no segment is too old.</param>
 /// <param name="Bytes">The size that the log keeps when old segments are deleted (retention.bytes). With −1, the log
 /// may grow to any size.</param>
 public readonly record struct RetentionSettings(long Ms, long Bytes);
@@ -32,7 +31,7 @@ public static class Retention
         var excess = settings.Bytes < 0 ? -1 : segments.Sum(segment => segment.Bytes) - settings.Bytes;
         foreach (var segment in segments)
         {
-            var isOld = settings.Ms >= 0 && segment.MaxTimestampMs >= 0 && nowMs - segment.MaxTimestampMs > settings.Ms;
+            var isOld = settings.Ms >= 0 && segment.AppendedMs >= 0 && nowMs - segment.AppendedMs > settings.Ms;
             if (segment.Bytes == 0) continue;       // It goes with the next one, if there is any.
             if (segment.EndOffset > deletableUpTo || !(isOld || excess >= segment.Bytes)) return start;
             excess -= segment.Bytes;

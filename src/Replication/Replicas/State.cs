@@ -157,6 +157,10 @@ public sealed partial record ReplicaState(
     /// <summary>The replicas that a reassignment is adding.</summary>
     public BrokerSet Adding { get; init; } = BrokerSet.Empty;
 
+    /// <summary>The version of the leader's <see cref="Horizon"/> when this follower began to copy the log from its
+    /// start, or 0 if it isn't making such a copy.</summary>
+    internal long CopiedUnder { get; init; }
+
     /// <summary>The partition's <c>min.insync.replicas</c>, also if no setting gives it.</summary>
     internal int MinInSync => ReplicaCounts.MinInSync(Settings.MinInSync, Replicas.Except(Adding).Count);
 

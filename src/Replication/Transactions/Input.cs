@@ -7,7 +7,11 @@ public closed partial record TransactionInput : IFingerprinted;
 /// This broker now leads a partition of <c>__transaction_state</c>, and so coordinates the transactional ids that hash
 /// to it. A "term" is its time as that coordinator.
 /// </summary>
-public sealed partial record TermBegan(int Epoch) : TransactionInput;
+public sealed partial record TermBegan(int Epoch) : TransactionInput
+{
+    /// <summary>The last connection that the broker had accepted when the term began. They count from 1.</summary>
+    internal long LastConnection { get; init; }
+}
 
 /// <summary>This broker no longer leads the partition that it began to lead in <paramref name="Epoch"/>.</summary>
 public sealed partial record TermEnded(int Epoch) : TransactionInput;
@@ -71,11 +75,20 @@ public closed partial record TransactionRequest(long Token, string Id, long NowM
 /// a new one.
 /// </remarks>
 public sealed partial record InitRequested(long Token, string Id, int TimeoutMs, ProducerIdentity? Current,
-    long SpareId, long NowMs) : TransactionRequest(Token, Id, NowMs);
+    long SpareId, long NowMs) : TransactionRequest(Token, Id, NowMs)
+{
+    /// <summary>The number of the producer's connection, in the order in which the broker has accepted them. It is 0
+    /// for a request that a broker sends.</summary>
+    internal long Connection { get; init; }
+}
 
 /// <summary>A producer has sent AddPartitionsToTxn, or AddOffsetsToTxn for its group's partition.</summary>
 public sealed partial record AddRequested(long Token, string Id, ProducerIdentity Producer,
-    ImmutableSortedSet<PartitionId> Partitions, long NowMs) : TransactionRequest(Token, Id, NowMs);
+    ImmutableSortedSet<PartitionId> Partitions, long NowMs) : TransactionRequest(Token, Id, NowMs)
+{
+    /// <inheritdoc cref="InitRequested.Connection"/>
+    internal long Connection { get; init; }
+}
 
 /// <summary>A producer has sent EndTxn.</summary>
 public sealed partial record EndRequested(long Token, string Id, ProducerIdentity Producer, bool Commit, long NowMs)
@@ -86,6 +99,9 @@ public sealed partial record EndRequested(long Token, string Id, ProducerIdentit
 
     /// <summary>An unused producer id, in case the bump of <see cref="RaisesEpoch"/> exhausts the epochs.</summary>
     public long SpareId { get; init; } = -1;
+
+    /// <inheritdoc cref="InitRequested.Connection"/>
+    internal long Connection { get; init; }
 }
 
 /// <summary>

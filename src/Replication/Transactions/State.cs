@@ -63,6 +63,9 @@ public sealed partial record TransactionEntry(Transaction? Stored, Change? Writi
     ImmutableSortedSet<PartitionId> Refused) : IFingerprinted
 {
     public static readonly TransactionEntry Unknown = new(null, null, [], [], []);
+
+    /// <summary>The latest connection that the id's producer has used in this term, or 0.</summary>
+    internal long Connection { get; init; }
 }
 
 /// <summary>The state of a transaction coordinator, which is only in memory. The next coordinator restores it from the
@@ -77,6 +80,9 @@ public sealed partial record TransactionsState(
     /// <summary>The state of a coordinator whose broker has just started.</summary>
     public static readonly TransactionsState Start =
         new(TermPhase.Idle, -1, ImmutableSortedDictionary.Create<string, TransactionEntry>(StringComparer.Ordinal));
+
+    /// <inheritdoc cref="TermBegan.LastConnection"/>
+    internal long LastConnection { get; init; }
 
     /// <summary>Why the coordinator can't serve any request now, or null if it can.</summary>
     public TransactionError? Unavailable => Phase switch

@@ -18,7 +18,8 @@ public partial class TransactionCoordinator
     {
         if (i.Epoch <= s.Epoch) return Ignore(s, "the term is not later than the latest one");
 
-        return Unload(s, TermPhase.Loading, i.Epoch).Then(new LoadTransactions(i.Epoch));
+        var step = Unload(s, TermPhase.Loading, i.Epoch).Then(new LoadTransactions(i.Epoch));
+        return step with { State = step.State with { LastConnection = i.LastConnection } };
     }
 
     [Rule("TXN-LOAD-1")]

@@ -23,7 +23,9 @@ public partial class TransactionCoordinator(TransactionSettings settings)
         HoldDue i => OnHoldDue(s, i),
         TimeoutsDue i => OnTimeoutsDue(s, i),
         IdExpiryDue i => OnIdExpiryDue(s, i),
-        TransactionRequest i => Refusal(s, i) is { } error ? Refuse(s, i, error) : OnRequest(s, i),
+        TransactionRequest i when Refusal(s, i) is { } error => Refuse(s, i, error),
+        TransactionRequest i when IsOnReplacedConnection(s, i) => Refuse(s, i, TransactionError.ReplacedConnection),
+        TransactionRequest i => OnRequest(s, i).Then(after => new Step(NoteConnection(after, i), [])),
     };
 
     private Step OnRequest(TransactionsState s, TransactionRequest input) => input switch

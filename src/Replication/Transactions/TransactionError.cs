@@ -5,6 +5,11 @@ public enum TransactionError : short
 {
     None = 0,
     RecordTooLarge = 10,
+
+    /// <summary>The host closes the request's connection, so that a producer which still uses it opens another.
+    /// </summary>
+    ReplacedConnection = 13,
+
     LoadInProgress = 14,
     NotAvailable = 15,
     NotCoordinator = 16,

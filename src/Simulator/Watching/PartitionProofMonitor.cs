@@ -132,7 +132,7 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
         var (epoch, log) = (now.EnteredEpoch.Value, now.Log);
         Assume(Assumption.CommandsAreCurrent, epoch >= copy.Reached && now.Replicas.Contains(copy.Broker));
         if (input is FetchAnswered fetched && log.End != before.Log.End)
-            Assume(Assumption.NoCompaction, HasNoGap(fetched));
+            Assume(Assumption.NoCompaction, fetched.FirstGap == long.MaxValue);
         if (input is EpochEndAnswered answered && before.Log.IsEmpty && log.End < before.Log.End)
             Assume(Assumption.EmptyFollowerAsksForItsEpoch, answered.Asked.Value >= copy.GrewIn);
         Assume(Assumption.EmptyLogsFit, now.Phase != ReplicaPhase.Fetching || !log.IsEmpty || log.End <= _lostFrom);
@@ -141,17 +141,6 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
         if (now.Lead is null) return;
         if (before.Lead is null || before.EnteredEpoch != now.EnteredEpoch) Begin(copy.Broker, epoch, log);
         if (now.HighWatermark > before.HighWatermark) Commit(epoch, now);
-    }
-
-    private static bool HasNoGap(FetchAnswered fetched)
-    {
-        var next = fetched.Offset;
-        foreach (var batch in fetched.Batches)
-        {
-            if (batch.BaseOffset > next) return false;
-            next = batch.LastOffset + 1;
-        }
-        return true;
     }
 
     private void Begin(BrokerId leader, int epoch, ReplicaLog log)

@@ -120,6 +120,11 @@ internal sealed class ProcessDisk(IDisk disk) : IDisk, IDisposable
             using (disk.Enter()) file.Write(offset, parts);
         }
 
+        public void Backdate(long modifiedMs)
+        {
+            using (disk.Enter()) file.Backdate(modifiedMs);
+        }
+
         public void SetLength(long length)
         {
             using (disk.Enter()) file.SetLength(length);

@@ -29,6 +29,9 @@ public sealed class FetchRequest : Message, IMessage<FetchRequest>
     /// <summary>The follower that reads, or null for a consumer. It replaces <see cref="ReplicaId"/>.</summary>
     public FetchingReplica? Replica;
 
+    /// <summary>Ours: a follower's Unix time in milliseconds, or −1.</summary>
+    internal long ClockMs = -1;
+
     public static Layout<FetchRequest> Layout { get; } = new()
     {
         { Int, m => ref m.ReplicaId, "0-14" },
@@ -43,6 +46,7 @@ public sealed class FetchRequest : Message, IMessage<FetchRequest>
         { Text, m => ref m.RackId, "11+" },
         { NullableText, m => ref m.ClusterId, "12+", 0 },
         { Tagged(FetchingReplica.Layout), m => ref m.Replica, "15+", 1 },
+        { Long, m => ref m.ClockMs, "12+", OwnTags.Clock },
     };
 }
 
@@ -119,6 +123,9 @@ public sealed class FetchResponse : Message, IMessage<FetchResponse>
     /// <summary>The addresses of the leaders that the results name.</summary>
     public MetadataBroker[] NodeEndpoints = [];
 
+    /// <summary>Ours: the leader's Unix time in milliseconds if the request had the follower's, or else −1.</summary>
+    internal long ClockMs = -1;
+
     public static Layout<FetchResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs, "1+" },
@@ -126,6 +133,7 @@ public sealed class FetchResponse : Message, IMessage<FetchResponse>
         { Int, m => ref m.SessionId, "7+" },
         { Array(FetchTopicResult.Layout), m => ref m.Topics },
         { Array(MetadataBroker.Layout), m => ref m.NodeEndpoints, "16+", 0 },
+        { Long, m => ref m.ClockMs, "12+", OwnTags.Clock },
     };
 }
 
@@ -160,6 +168,12 @@ public sealed class FetchPartitionResult
     /// <summary>The leader to try next, if the error says that this broker isn't the leader (KIP-951).</summary>
     public CurrentLeader? CurrentLeader;
 
+    /// <summary>Ours, for a follower of a compacted log.</summary>
+    internal LogHorizon? Horizon;
+
+    /// <summary>Ours, for a follower: the last append to the closed segment that has the records, or else −1.</summary>
+    internal long AppendedMs = -1;
+
     public static Layout<FetchPartitionResult> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
@@ -172,6 +186,29 @@ public sealed class FetchPartitionResult
         { RecordBatches, m => ref m.Records },
         { Tagged(DivergingEpoch.Layout), m => ref m.DivergingEpoch, "12+", 0 },
         { Tagged(CurrentLeader.Layout), m => ref m.CurrentLeader, "12+", 1 },
+        { Tagged(LogHorizon.Layout), m => ref m.Horizon, "12+", OwnTags.Horizon },
+        { Long, m => ref m.AppendedMs, "12+", OwnTags.Appended },
+    };
+}
+
+/// <summary>The tags of the fields that only our brokers send each other. Kafka skips a tag that it doesn't know, and
+/// counts its own from 0.</summary>
+internal static class OwnTags
+{
+    public const int Clock = 7000, Horizon = 7001, Appended = 7002;
+}
+
+/// <summary>The offset below which compaction may have removed tombstones or markers, and a number that changes
+/// whenever it does.</summary>
+internal sealed class LogHorizon
+{
+    public long Offset;
+    public long Version;
+
+    public static Layout<LogHorizon> Layout { get; } = new()
+    {
+        { Long, m => ref m.Offset },
+        { Long, m => ref m.Version },
     };
 }
 

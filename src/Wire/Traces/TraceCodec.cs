@@ -88,6 +88,12 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(16, typeof(LeaderAndIsrReceived), nameof(LeaderAndIsrReceived.Adding))]
 [AddedInFormat(16, typeof(ReplicaState), nameof(ReplicaState.Adding))]
 [AddedInFormat(16, typeof(Zab.CEpoch), nameof(Zab.CEpoch.IsRestored))]
+[AddedInFormat(17, typeof(FetchAnswered), nameof(FetchAnswered.FirstGap), nameof(FetchAnswered.Horizon))]
+[AddedInFormat(17, typeof(ReplicaState), nameof(ReplicaState.CopiedUnder))]
+[AddedInFormat(17, typeof(TermBegan), nameof(TermBegan.LastConnection))]
+[AddedInFormat(17, typeof(InitRequested), nameof(InitRequested.Connection))]
+[AddedInFormat(17, typeof(AddRequested), nameof(AddRequested.Connection))]
+[AddedInFormat(17, typeof(EndRequested), nameof(EndRequested.Connection))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -57,6 +57,7 @@ internal static class TransactionWorlds
         }),
         ExploredWorld.Of("producer-ids", ProducerIdWorld.About, () => new ProducerIdWorld(Rules.Correct)),
         ExploredWorld.Of("topic-ids", TopicIdWorld.About, () => new TopicIdWorld(Rules.Correct)),
+        .. CompactionWorlds.Explored,
     ];
 
     /// <summary>Where the protocol of Kafka 3.9 is known to fail, although no rule is broken.</summary>
@@ -73,6 +74,11 @@ internal static class TransactionWorlds
         ["txn-1"] = One(raisesEpoch: true, new() { Failovers = 1, LateMessages = 1, LeaderFailovers = 1 }),
         ["txn39-1"] = One(raisesEpoch: false, new() { Failovers = 1, Timeouts = 1, Stalls = 1, LeaderFailovers = 1 }),
         ["txn39-late"] = new(1, 2, 1, RaisesEpoch: false) { Faults = new() { Failovers = 1, LateMessages = 1 } },
+        ["txn39-connections"] = One(raisesEpoch: false, new() { Failovers = 1, LateMessages = 2 }) with
+        {
+            Late = Lateness.Ends,
+            HasConnections = true,
+        },
         ["txn39-zombie"] = new(1, 1, 2, RaisesEpoch: false)
         {
             LastEpoch = 2,

@@ -18,7 +18,7 @@ internal static class OurWorlds
     [
         ("controllers", "cluster topic-again move failover-partition failover-reach failover-rebalance orders joining "
             + "isr-controller producer-ids"),
-        ("replicas", "isr mixed disks producer load"),
+        ("replicas", "isr mixed disks producer load compaction"),
         ("groups", "group timed-group consumers topic-ids"),
         ("transactions", "txn"),
         ("security", "login acls ensemble-logins"),

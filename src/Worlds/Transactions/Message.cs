@@ -44,6 +44,9 @@ internal readonly partial record struct Message(
     /// <summary>The error code in the response to a verification.</summary>
     public short Error { get; init; }
 
+    /// <inheritdoc cref="SimulatedClient.Connection"/>
+    public int Connection { get; init; }
+
     /// <summary>Whether the sender no longer waits for a response.</summary>
     public bool IsLate { get; init; }
 

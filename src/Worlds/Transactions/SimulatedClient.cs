@@ -43,9 +43,16 @@ internal sealed partial record SimulatedClient(
     /// <summary>The generation in which its consumer got the input's partition.</summary>
     public int Generation { get; init; }
 
+    /// <summary>The number of its connection to the coordinator, or 0 in a world without connections.</summary>
+    public int Connection { get; init; }
+
     public bool IsAtWork => Stage is > ClientStage.Absent and < ClientStage.Finished;
 
-    public Message Request(int me, TransactionSetup setup) => Stage switch
+    public Message Request(int me, TransactionSetup setup) => Content(me, setup) with { Connection = Connection };
+
+    public SimulatedClient Reconnect() => Connection == 0 ? this : this with { Connection = Connection + 1 };
+
+    private Message Content(int me, TransactionSetup setup) => Stage switch
     {
         ClientStage.Initializing => new(MessageKind.Init, me, Transaction, 0, Producer),
         ClientStage.Fetching => new(MessageKind.FetchOffset, me, Transaction, setup.Partitions, Producer),
@@ -84,6 +91,7 @@ internal sealed partial record SimulatedClient(
             TransactionError.None => idle.Succeeded(granted, setup),
             TransactionError.NotAvailable or TransactionError.NotCoordinator or TransactionError.ConcurrentTransactions
                 or (TransactionError)NotLeader or (TransactionError)NotEnoughReplicas => idle,
+            TransactionError.ReplacedConnection => idle.Reconnect(),
             TransactionError.InvalidProducerIdMapping when Stage == ClientStage.Adding && Partition == 0 =>
                 idle with { Stage = ClientStage.Initializing },
             _ when Stage == ClientStage.Writing && (setup.RaisesEpoch || error != InvalidProducerEpoch) =>

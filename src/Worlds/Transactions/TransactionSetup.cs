@@ -67,6 +67,10 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
     /// group has no followers.</summary>
     public bool HasFollowers { get; init; }
 
+    /// <summary>Whether the coordinator sees on which connection a request arrives. Each coordinator then runs on the
+    /// same broker, which is the worst case.</summary>
+    public bool HasConnections { get; init; }
+
     public short LastEpoch { get; init; } = short.MaxValue;
 
     /// <summary>The invariants to evaluate. An empty list selects all.</summary>
@@ -115,7 +119,7 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
         return $"transactions {(RaisesEpoch ? "with an epoch each (KIP-890)" : "as in Kafka 3.9")}: "
             + $"{Words.Count(Producers, "producer")} with {Words.Count(Transactions, "transaction")}, "
             + $"{Words.Count(Partitions, "partition")}{(HasFollowers ? " with followers" : "")}"
-            + (HasGroup ? ", a group's offsets" : "")
+            + (HasGroup ? ", a group's offsets" : "") + (HasConnections ? ", connections" : "")
             + string.Concat(faults.Where(f => f.Count > 0).Select(f => $", {Words.Count(f.Count, f.Noun)}"));
     }
 

@@ -15,13 +15,13 @@ internal sealed partial record TransactionWorld
         return With(client, sender with { IsWaiting = true }).Noting(client).Receive(sender.Request(client, _setup));
     }
 
-    /// <summary>The producer's request is late, so the producer repeats it. After a batch, it may abort
-    /// instead.</summary>
+    /// <summary>The producer's request is late, so the producer repeats it on a new connection. After a batch, it may
+    /// abort instead.</summary>
     private TransactionWorld OnDelay(int client, int choice)
     {
         var sender = Deciding(client, choice);
         var givesUp = sender.Stage == ClientStage.Writing && choice == Aborts;
-        return With(client, givesUp ? sender.GiveUp(mayArrive: true) : sender).Noting(client)
+        return With(client, givesUp ? sender.GiveUp(mayArrive: true) : sender.Reconnect()).Noting(client)
             .Sending(sender.Request(client, _setup) with { IsLate = true });
     }
 

@@ -48,12 +48,17 @@ internal sealed partial record TransactionWorld
         return m.Kind switch
         {
             MessageKind.Init =>
-                new InitRequested(m.Token, id, TimeoutMs, m.Producer.Id < 0 ? null : m.Producer, spare, 0),
-            MessageKind.Add => new AddRequested(m.Token, id, m.Producer, [new(Topic, m.Partition)], 0),
+                new InitRequested(m.Token, id, TimeoutMs, m.Producer.Id < 0 ? null : m.Producer, spare, 0)
+                {
+                    Connection = m.Connection,
+                },
+            MessageKind.Add =>
+                new AddRequested(m.Token, id, m.Producer, [new(Topic, m.Partition)], 0) { Connection = m.Connection },
             MessageKind.End => new EndRequested(m.Token, id, m.Producer, m.Commit, 0)
             {
                 RaisesEpoch = _setup.RaisesEpoch,
                 SpareId = spare,
+                Connection = m.Connection,
             },
             _ => new VerifyRequested(m.Token, id, m.Producer, new(Topic, m.Partition), 0),
         };
@@ -130,7 +135,7 @@ internal sealed partial record TransactionWorld
     private TransactionWorld Elect()
     {
         var epoch = _coordinator.Epoch + 1;
-        return Coordinate(new TermBegan(epoch))
+        return Coordinate(new TermBegan(epoch) { LastConnection = _clients.Max(client => client.Connection) })
             .Coordinate(new TransactionsRead(
                 epoch, [.. _logs.Select((log, id) => new TransactionRecord(NameOfId(id), log.Committed))]))
             .Coordinate(new LoadFinished(epoch));

@@ -91,6 +91,8 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>, IDif
         var world = new TransactionWorld(setup, TransactionCores.Of(rules, setup));
         for (var at = 0; at < setup.Logs; at++) world = world.Appoint(at, new(0));
         world = (world with { _compared = world._partitions }).Elect();
+        if (setup.HasConnections)
+            world = world with { _clients = [.. world._clients.Select(client => client with { Connection = 1 })] };
         for (var client = 0; client < setup.Producers; client++)
             world = world.With(client, world._clients[client] with { Stage = ClientStage.Initializing })
                 .OnSend(client, GoesOn).OnCommit(client);

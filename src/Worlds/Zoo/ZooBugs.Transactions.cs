@@ -54,6 +54,17 @@ public static partial class ZooBugs
         new("F16", "TXN-OFFSETS-1", "A member of an old generation commits offsets in a transaction.",
             [typeof(ZombieMemberCommits)], WithGroup("txn39-rebalance", 2, new() { Rebalances = 1 }),
             ByExplorer, "TXN-INV-13"),
+        new("F17", "REPL-FORGET-1", "A replica that has missed a tombstone brings the deleted key back.",
+            [typeof(MissesTombstone)], CompactionWorlds.Entry("compaction-delete"), ByExplorer, "REPL-INV-26"),
+        new("F18", "REPL-FORGET-1", "A replica that has missed an ABORT marker shows the aborted record.",
+            [typeof(MissesAbort)], CompactionWorlds.Entry("compaction-abort"), ByExplorer, "REPL-INV-26"),
+        new("F19", "REPL-FORGET-1", "A replica that has missed a COMMIT marker hides the committed record.",
+            [typeof(MissesCommit)], CompactionWorlds.Entry("compaction-commit"), ByExplorer, "REPL-INV-26"),
+        new("F20", "REPL-FORGET-1", "A replica that has missed a marker holds back its readers for ever.",
+            [typeof(MissesLastMarker)], CompactionWorlds.Entry("compaction-stuck"), ByExplorer, "REPL-INV-26"),
+        new("F21", "REPL-FORGET-2", "A tombstone goes while a legacy broker still needs it.",
+            [typeof(ForgetsBesideLegacy)], CompactionWorlds.Entry("compaction-delete", typeof(MissesTombstone)),
+            ByExplorer, "REPL-INV-26"),
     ];
 
     private static WorldEntry Calm => TransactionWorlds.Entry("txn39-calm", Plain(1, 2, default));

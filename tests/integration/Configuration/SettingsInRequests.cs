@@ -64,7 +64,7 @@ public sealed class SettingsInRequests : ConfiguredCluster
             + "5 log.retention.hours=168", Line(topic["retention.ms"]));
         Assert.Equal("7: 4 log.roll.ms=7, 5 log.roll.hours=168", Line(topic["segment.ms"]));
         Assert.Equal("9: 4 log.local.retention.ms=9, 5 log.local.retention.ms=-2", Line(topic["local.retention.ms"]));
-        Assert.Equal($"8: 5 log.message.timestamp.after.max.ms={Max}", Line(topic["message.timestamp.after.max.ms"]));
+        Assert.Equal("8: 5 log.message.timestamp.after.max.ms=3600000", Line(topic["message.timestamp.after.max.ms"]));
         Assert.Equal("1.0E-4: 1 min.cleanable.dirty.ratio=1.0E-4, 4 log.cleaner.min.cleanable.ratio=1, "
             + "5 log.cleaner.min.cleanable.ratio=0.5", Line(topic["min.cleanable.dirty.ratio"]));
         Assert.Equal("2: 4 log.retention.minutes=2, 5 log.retention.hours=168", Line(own["log.retention.minutes"]));

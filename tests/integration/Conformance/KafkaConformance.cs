@@ -90,8 +90,7 @@ public sealed class KafkaConformance : IDisposable
         Assert.Equal(["Produce wrong-or-lost-data", "EndTxn wrong-success", "CreateTopics other-error"],
             differences.Select(one => $"{one!["api"]} {one["severity"]}"));
         Assert.Equal("TXN-END-1", $"{differences[1]!["rule"]}");
-        Assert.Equal(["log.message.timestamp.after.max.ms", "min.insync.replicas"],
-            report["settings"]!.AsArray().Select(one => $"{one!["name"]}").Order());
+        Assert.Equal(["min.insync.replicas"], report["settings"]!.AsArray().Select(one => $"{one!["name"]}").Order());
 
         // Copies the recorded conversation in which such an exchange comes earliest, and corrupts and ends it there.
         void Corrupt(string api, string text, Action<JsonObject> change)

@@ -135,10 +135,6 @@ public class BadBatches
         Assert.Equal((0, old), await OffsetAt(leader, old - 5));
         Assert.Equal((1, old + 20), await OffsetAt(leader, old + 15));
         Assert.Equal((-1, -1), await OffsetAt(leader, old + 21));
-
-        all.TopicOverrides["retention.ms"] = "60000";
-        all.Brokers[1].Partitions.OnClusterChanged();
-        await BrokersOnLoopback.Until(() => all.Brokers[1].LogOf(T0).StartOffset == 3);
     }
 
     [Fact, Trait("Rule", "LOG-RETAIN-1")]

@@ -78,8 +78,7 @@ public class KeptAndDropped
     [Fact, Trait("Rule", "LOG-RETAIN-1")]
     public async Task Old_records_are_deleted_and_the_offsets_continue()
     {
-        // The batches in these tests have timestamps from 1970.
-        await using var all = await ThreeBrokers(checkMs: 20, ("retention.ms", "60000"));
+        await using var all = await ThreeBrokers(checkMs: 20, ("retention.ms", "1"));
         using var leader = await all.Connect(1);
         await Fill(leader, 3);
         await BrokersOnLoopback.Until(() =>

@@ -89,6 +89,8 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
 
         public long ModifiedMs => file.ModifiedMs;
 
+        public void Backdate(long modifiedMs) => file.Backdate(modifiedMs);
+
         public int Read(long offset, Span<byte> buffer) => Used("read").Read(offset, buffer);
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => Writable().Write(offset, bytes);

@@ -63,6 +63,43 @@ public class LogCompactionTests : LogOnDisk
         Enumerable.Range(0, rounds)
             .SelectMany(round => Enumerable.Range(0, keys).Select(key => ($"key {key}", (string?)$"value {round}")));
 
+    [Fact, Trait("Rule", "LOG-READ-8"), Trait("Rule", "LOG-COMPACT-4")]
+    public async Task A_consumer_of_a_compacted_log_gets_records_with_each_read()
+    {
+        using var log = Open(Compacting);
+        Fill(log, Rounds(30, 10));
+
+        Assert.True(await Compact(log));
+
+        Assert.Equal(Records(log)[0].Offset, new RecordBatch(ReadAll(log, 0)).BaseOffset);
+        // A producer's last batches stay although they are empty, and here each has a read of its own.
+        var numbered = TransactionLogTests.Records(7, 0, "key 0", inTransaction: false);
+        RecordBatch.SetOffsetAndEpoch(numbered, log.EndOffset, 3);
+        log.Append(numbered);
+        Fill(log, Rounds(30, 10));
+        Assert.True(await Compact(log));
+        for (var offset = 0L; offset < log.EndOffset;)
+        {
+            var read = log.ReadRecords(offset, 1, minOneBatch: true, log.EndOffset, int.MaxValue);
+            read.Release();
+            Assert.NotEqual(0, read.Records);
+            offset = read.NextOffset;
+        }
+    }
+
+    [Fact, Trait("Rule", "LOG-RETAIN-4")]
+    public async Task Compaction_does_not_make_a_segment_younger()
+    {
+        using (var written = Open(Compacting)) Fill(written, Rounds(30, 5));
+        foreach (var file in Directory.GetFiles(FullPath("t-0")))
+            File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddSeconds(5));
+        using var log = Open(Compacting);
+
+        Assert.True(await Compact(log));
+
+        Assert.All(log.Shapes, shape => Assert.Equal(5000, shape.AppendedMs));
+    }
+
     [Theory, Trait("Rule", "LOG-COMPACT-2")]
     [InlineData(Compression.None)]
     [InlineData(Compression.Gzip)]

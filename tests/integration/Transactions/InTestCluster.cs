@@ -38,7 +38,7 @@ public sealed class InTestCluster
     }
 
     [Fact, Trait("Tier", "Full"), Trait("Rule", "TXN-OFFSETS-5")]
-    public async Task A_deposed_coordinator_does_not_return_an_old_offset_as_stable()
+    public async Task A_group_gets_its_stable_offsets_while_the_offsets_topic_is_below_its_minimum()
     {
         await using var cluster = await TestCluster.StartAsync(new()
         {
@@ -46,16 +46,34 @@ public sealed class InTestCluster
         });
         await cluster.CreateTopicAsync("orders");
         using var consumer = cluster.Consumer().Build();
-        await CommitAsync(1, cluster.BootstrapServers);
-        var committed = await Users.OnOwnThread(() => consumer.Committed([new("orders", 0)], Users.Patience));
-        Assert.Equal(1, committed[0].Offset.Value);
+        await CommitAsync(cluster, consumer, 20, cluster.BootstrapServers);
+        Assert.Equal(20, await CommittedAsync(consumer));
+        var coordinator = await cluster.LeaderAsync("__consumer_offsets");
+
+        foreach (var other in cluster.Brokers.Where(broker => broker != coordinator)) other.Kill();
+
+        Assert.Equal(20, await CommittedAsync(consumer));
+    }
+
+    [Theory, InlineData(true), InlineData(false), Trait("Tier", "Full"), Trait("Rule", "TXN-OFFSETS-5")]
+    public async Task A_deposed_coordinator_does_not_return_an_old_offset_as_stable(bool hasSeenTransaction)
+    {
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings = { ["offsets.topic.num.partitions"] = "1" },
+        });
+        await cluster.CreateTopicAsync("orders");
+        using var consumer = cluster.Consumer().Build();
+        await Run(() => consumer.Commit([new TopicPartitionOffset("orders", 0, 1)]));
+        if (hasSeenTransaction) await CommitAsync(cluster, consumer, 1, cluster.BootstrapServers);
+        Assert.Equal(1, await CommittedAsync(consumer));
         var deposed = await cluster.LeaderAsync("__consumer_offsets");
         using var connection = await KafkaConnection.ConnectAsync(
             Reference.Hosting.TcpNetwork.Instance, "127.0.0.1", IPEndPoint.Parse(deposed.Address).Port, "t", default);
         deposed.Pause();
         await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(10));
         await cluster.WaitUntilStableAsync();
-        await CommitAsync(2, (await cluster.LeaderAsync("__consumer_offsets")).Address);
+        await CommitAsync(cluster, consumer, 2, (await cluster.LeaderAsync("__consumer_offsets")).Address);
 
         var fetching = connection.Send(Apis.OffsetFetch, new OffsetFetchRequest
         {
@@ -66,8 +84,14 @@ public sealed class InTestCluster
         deposed.Resume();
 
         Assert.NotEqual(1, (await fetching).Topics[0].Partitions[0].Offset);
+    }
 
-        Task CommitAsync(long offset, string bootstrap) => Run(() =>
+    private static async Task<long> CommittedAsync<TKey, TValue>(IConsumer<TKey, TValue> consumer) =>
+        (await Users.OnOwnThread(() => consumer.Committed([new("orders", 0)], Users.Patience)))[0].Offset.Value;
+
+    private static Task CommitAsync<TKey, TValue>(
+        TestCluster cluster, IConsumer<TKey, TValue> consumer, long offset, string bootstrap) =>
+        Run(() =>
         {
             using var producer = cluster.Producer(new() { TransactionalId = "shop" }, bootstrap);
             producer.InitTransactions(Users.Patience);
@@ -76,7 +100,6 @@ public sealed class InTestCluster
                 [new("orders", 0, offset)], consumer.ConsumerGroupMetadata, Users.Patience);
             producer.CommitTransaction(Users.Patience);
         });
-    }
 
     private static async Task<List<string>> ReadWithOwnConsumer(TestCluster cluster, int count)
     {

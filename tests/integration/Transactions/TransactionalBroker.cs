@@ -14,7 +14,7 @@ public abstract class TransactionalBroker : ConfiguredCluster
 {
     private protected const string Id = "x", Topic = "t", Group = "g";
 
-    private protected KafkaConnection Broker { get; private set; } = null!;
+    private protected KafkaConnection Broker { get; set; } = null!;
 
     private protected async Task Begin(params string[] settings)
     {

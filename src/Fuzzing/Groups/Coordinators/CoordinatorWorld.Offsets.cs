@@ -75,12 +75,20 @@ internal sealed partial class CoordinatorWorld
         DeleteRequested i => AllOffsets.Where(offset => offset.Group == i.Group).Select(Tombstone),
         OffsetDeletionRequested i =>
             i.Partitions.Where(p => !MayRead(i.Group, p.Topic)).Select(p => new OffsetRecord(i.Group, p, null)),
-        ExpiryDue => _offsets.Where(o => IsUnused(Shown(o.Group)) && ExpiryOf(o) <= _nowMs).Select(Tombstone),
+        ExpiryDue => _offsets.Where(o => IsUnused(Shown(o.Group)) ? ExpiryOf(o) <= _nowMs : IsLeftBehind(o))
+            .Select(Tombstone),
         _ => [],
     };
 
     private bool MayRead(string group, string topic) => Shown(group).Members.Keys.SelectMany(id => _joins[id].Protocols)
         .Any(protocol => TopicsIn(protocol.Metadata)?.Contains(topic) != false);
+
+    private bool IsLeftBehind(OffsetRecord offset) =>
+        Shown(offset.Group) is { Phase: GroupPhase.Stable, ProtocolType: "consumer" }
+        && !MayRead(offset.Group, offset.Partition.Topic)
+        && (offset.Value!.ExpiresMs ?? offset.Value.CommittedMs + _settings.OffsetsRetentionMs) <= _nowMs
+        && !Unwritten.Concat(_undecided).Select(AsOffset)
+            .Any(next => next?.Value is not null && Tombstone(next) == Tombstone(offset));
 
     private bool IsUnused(Group group) => group.Phase == GroupPhase.Empty && SizeOf(group) == 0
         && !IsWriting(group.Name) && _undecided.All(offset => offset.Group != group.Name);
@@ -96,17 +104,12 @@ internal sealed partial class CoordinatorWorld
         Give(new ExpiryDue(_nowMs));
     }
 
-    /// <summary>Whether one of a group's present offsets was committed by a transaction.</summary>
-    private bool HasTransactionalOffset(string group) => _history.OfType<PendingOffsetRecord>()
-        .Any(offset => offset.Group == group && _offsets.Contains(AsOffset(offset)!));
-
     private static bool IsConfirmation(GroupRecord record) =>
         record is OffsetRecord { Partition.Topic: "", Value: null };
 
     private void CheckConfirmation(Step step, GroupRecord record) =>
-        Require("TXN-OFFSETS-5", "only a fetch of stable offsets in a group with transactions waits for a write",
-            step.Input is OffsetsRequested { RequiresStable: true } fetch && fetch.Group == record.Group
-            && _history.Any(offset => offset is PendingOffsetRecord && offset.Group == record.Group));
+        Require("TXN-OFFSETS-5", "only a fetch of stable offsets waits for a confirmation",
+            step.Input is OffsetsRequested { RequiresStable: true } fetch && fetch.Group == record.Group);
 
     private bool AreOffsets(OffsetsAnswer answer, OffsetsRequested fetch, bool isUnconfirmed)
     {

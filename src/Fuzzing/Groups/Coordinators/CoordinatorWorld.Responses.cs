@@ -118,8 +118,8 @@ internal sealed partial class CoordinatorWorld
             : HasForm(request, body) && (request == step.Input || IsTrueLateError(step, request, body.Error)),
             () => $"{Print.Of(request)} gets {Print.Of(body)}");
         if (request is OffsetsRequested { RequiresStable: true } fetch && body.Error == GroupError.None)
-            Require("TXN-OFFSETS-5", "a transaction's offset is stable only after a new write has been committed",
-                !HasTransactionalOffset(fetch.Group) || step.Stored?.Token == fetch.Token);
+            Require("TXN-OFFSETS-5", "an offset is stable only once the coordinator has been confirmed",
+                step.Stored?.Token == fetch.Token);
         Reach(Deleted, request is DeleteRequested && body.Error == GroupError.None);
     }
 

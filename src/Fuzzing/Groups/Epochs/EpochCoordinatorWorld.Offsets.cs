@@ -87,9 +87,17 @@ internal sealed partial class EpochCoordinatorWorld
         var isUnused = _seats.IsEmpty && IsSaved && _writes.IsEmpty;
         var unwanted = step.Accepted is OffsetDeletionRequested deletion
             ? deletion.Partitions.Where(partition => !SubscribedTopics.Contains(partition.Topic))
-            : _offsets.Keys.Where(p => step.Input is ExpiryDue && isUnused && ExpiryOf(_offsets[p]) <= _nowMs);
+            : _offsets.Keys.Where(p => step.Input is ExpiryDue
+                && (isUnused ? ExpiryOf(_offsets[p]) <= _nowMs : IsLeftBehind(p)));
         Require("GROUP-EXPIRE-1", "offsets go exactly when they expire, or on request if no member reads their topic",
             deleted.SetEquals(unwanted));
         Reach(Expired, step.Input is ExpiryDue && deleted.Count > 0);
     }
+
+    private bool IsLeftBehind(TopicPartition partition) => !_seats.IsEmpty && IsSaved
+        && !SubscribedTopics.Contains(partition.Topic)
+        && Consumers!.Members.Values.All(m => m.Regex is null || Consumers.Matches.ContainsKey(m.Regex))
+        && (_offsets[partition].ExpiresMs ?? _offsets[partition].CommittedMs + _settings.OffsetsRetentionMs) <= _nowMs
+        && !_writes.SelectMany(write => write.Records).OfType<OffsetRecord>()
+            .Any(record => record.Partition == partition && record.Value is not null);
 }

@@ -19,6 +19,8 @@ internal sealed partial record ClassicGroup(ImmutableSortedSet<ConsumerKey> Supe
 
     public override long UnusedSinceMs(Group group) => group.ProtocolType is null ? 0 : group.SinceMs;
 
+    public override bool HasSettledTopics(Group group) => group.Phase == GroupPhase.Stable;
+
     public override IEnumerable<ImmutableSortedSet<string>?> TopicsInUse(Group group) =>
         group.Members.Values.SelectMany(m => m.Protocols).Select(p => SubscribedTopics.Of(group, p.Metadata));
 }

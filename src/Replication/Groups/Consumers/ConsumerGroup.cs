@@ -64,6 +64,9 @@ internal sealed partial record ConsumerGroup(string Name) : GroupKind
 
     public override long UnusedSinceMs(Group group) => AssignedMs;
 
+    public override bool HasSettledTopics(Group group) => IsSaved && !Members.IsEmpty
+        && Members.Values.All(member => member.Regex is not { } regex || Matches.ContainsKey(regex));
+
     public override IEnumerable<ImmutableSortedSet<string>?> TopicsInUse(Group group) =>
         [Members.Values.SelectMany(TopicsOf).ToImmutableSortedSet(StringComparer.Ordinal)];
 

@@ -44,6 +44,9 @@ internal sealed class CoordinatorIoChecks(MonitoredServer host, Func<ReplicaIoCh
             case SessionDue i: host.Timers.End(nameof(SessionDue), (i.Group, i.Member)); break;
             case RebalanceDue i: host.Timers.End(nameof(RebalanceDue), i.Group); break;
             case AppendFailed i: End(i.Append); break;
+            case Appended i when before.Appends.GetValueOrDefault(i.Append) is ConfirmLeadership:
+                End(i.Append);      // The ensemble's answer stands in for the write.
+                break;
             case Appended i: End(i.Append, batch => OffsetsRecords.Read(batch.Span, Skip, Skip)); break;
         }
         foreach (var effect in step.Effects)

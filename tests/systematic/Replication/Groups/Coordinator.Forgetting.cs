@@ -135,6 +135,26 @@ public class CoordinatorForgettingTests
             Enumerable.Range(1, 4).Select(n => g.Error(Token + n)));
     }
 
+    [Fact, Trait("Rule", "GROUP-EXPIRE-2")]
+    public void The_offsets_of_a_live_group_expire_only_in_a_topic_that_it_has_left()
+    {
+        var g = WithOffsets(null);
+        var expiresMs = g.Now + SmallGroup.NoDelay.OffsetsRetentionMs;
+        g.Join("a", metadata: SmallGroup.Text(new Subscription(["u"], [])));
+        Assert.Equal([T0, U0], After(expiresMs));
+        g.SyncAll();
+
+        Assert.Equal([T0, U0], After(expiresMs - 1));
+        Assert.Equal([U0], After(expiresMs));
+
+        IEnumerable<TopicPartition> After(long nowMs)
+        {
+            g.Take(new ExpiryDue(nowMs));
+            g.Commit();
+            return g.Group.Offsets.Keys;
+        }
+    }
+
     private static SmallGroup WithOffsets(TopicId? id)
     {
         var g = SmallGroup.Active();

@@ -18,8 +18,9 @@ public sealed class OffsetsInTransactions
     {
         Store(Plain(1));
         Take(InTransaction(producer: 7, 5));
+        var write = _state.LastAppend;
         Assert.Equal((1, true), Fetch());
-        Take(new Appended(_state.LastAppend, 0), new ExpiryDue(100));
+        Take(new Appended(write, 0), new ExpiryDue(100));
         Store(Marker(producer: 8, commit));
         Assert.Equal((1, true), Fetch());
 
@@ -69,11 +70,9 @@ public sealed class OffsetsInTransactions
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "TXN-OFFSETS-5")]
-    public void A_deposed_coordinator_returns_no_stable_offset_of_a_group_with_transactions(bool hearsOfIt)
+    public void A_deposed_coordinator_returns_no_stable_offset(bool hearsOfIt)
     {
         Store(Plain(1));
-        Assert.IsType<Answer>(Assert.Single(Take(StableFetch)));
-        Store(InTransaction(producer: 7, 5), Marker(producer: 7, commit: true));
         Assert.IsType<Answer>(Assert.Single(Take(StableFetch with { RequiresStable = false })));
 
         var write = Assert.IsType<Append>(Assert.Single(Take(StableFetch)));
