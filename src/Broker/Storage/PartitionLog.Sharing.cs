@@ -13,18 +13,15 @@ public sealed partial class PartitionLog
     private Dictionary<ReadKey, VerifiedRead>? _verified;
     private long _verifiedSinceMs;
 
-    /// <summary>Reads for a consumer, and passes over batches that compaction has emptied, unless nothing follows them.
-    /// </summary>
+    /// <summary>Reads for a consumer. If it finds only batches that compaction has emptied, such as the last one of a
+    /// file, it returns the next ones instead.</summary>
     [Rule("LOG-READ-8")]
     internal RecordSlice ReadRecords(long offset, int maxBytes, bool minOneBatch, long below, int minLentBytes)
     {
         var read = ReadShared(offset, maxBytes, minOneBatch, below, minLentBytes);
-        while (read is { Length: > 0, Records: 0 } && read.NextOffset < Math.Min(below, EndOffset))
-        {
-            read.Release();
-            read = ReadShared(read.NextOffset, maxBytes, minOneBatch, below, minLentBytes);
-        }
-        return read;
+        if (read is not { Length: > 0, Records: 0 } || read.NextOffset >= Math.Min(below, EndOffset)) return read;
+        read.Release();
+        return ReadShared(read.NextOffset, maxBytes, minOneBatch, below, minLentBytes);
     }
 
     /// <summary>Reads batches, and skips their CRC check if the same read was verified recently. A result of at least

@@ -145,6 +145,7 @@ public sealed partial class PartitionLog : IDisposable
             PreallocateIfAsked();
             Active.Reserve(bytes, Settings.SegmentBytes);
             Active.Append(batches[..bytes], Settings.IndexIntervalBytes);
+            Active.WrittenMs = _clock.WallMs;
             NoteProducers(batches[..bytes]);
         }
         if (hasGap) NoteForgotten(EndOffset);

@@ -50,9 +50,13 @@ public sealed class Segment : IDisposable
     /// <summary>The largest timestamp of the segment's records, or −1 if no record has a timestamp.</summary>
     public long MaxTimestamp { get; private set; } = -1;
 
-    /// <summary>The time of the last write to the log file. It is known for a closed segment, so that a check of all
-    /// segments' ages doesn't call the disk for each.</summary>
-    internal long WrittenMs => _writtenMs ??= Log.ModifiedMs;
+    /// <summary>The time of the last write to the log file. The log notes it with each append, so that a check of all
+    /// segments' ages doesn't call the disk.</summary>
+    internal long WrittenMs
+    {
+        get => _writtenMs ??= Log.ModifiedMs;
+        set => _writtenMs = value;
+    }
 
     /// <summary>The largest timestamp in the segment's first batch, or −1 if the timestamp is unknown. The setting
     /// <c>segment.ms</c> counts from this time.</summary>

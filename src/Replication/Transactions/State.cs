@@ -81,7 +81,7 @@ public sealed partial record TransactionsState(
     public static readonly TransactionsState Start =
         new(TermPhase.Idle, -1, ImmutableSortedDictionary.Create<string, TransactionEntry>(StringComparer.Ordinal));
 
-    /// <inheritdoc cref="TermBegan.LastConnection"/>
+    /// <summary>The last connection from before this term, or 0 in the broker's first term.</summary>
     internal long LastConnection { get; init; }
 
     /// <summary>Why the coordinator can't serve any request now, or null if it can.</summary>

@@ -4,8 +4,8 @@ namespace Reference.Replication.Transactions;
 /// only after it has given up its connection, so whatever still arrives on that one is late.</summary>
 public partial class TransactionCoordinator
 {
-    /// <summary>Returns whether the producer may have replaced a request's connection. One from before this term may
-    /// have been replaced by a connection to another coordinator.</summary>
+    /// <summary>Returns whether the producer may have replaced a request's connection. One from an earlier term may
+    /// have been replaced by a connection to the coordinator in between.</summary>
     [Rule("TXN-FENCE-2")]
     private static bool IsOnReplacedConnection(TransactionsState s, TransactionRequest i)
     {

@@ -19,7 +19,7 @@ public partial class TransactionCoordinator
         if (i.Epoch <= s.Epoch) return Ignore(s, "the term is not later than the latest one");
 
         var step = Unload(s, TermPhase.Loading, i.Epoch).Then(new LoadTransactions(i.Epoch));
-        return step with { State = step.State with { LastConnection = i.LastConnection } };
+        return step with { State = step.State with { LastConnection = s.Epoch < 0 ? 0 : i.LastConnection } };
     }
 
     [Rule("TXN-LOAD-1")]

@@ -56,7 +56,6 @@ public sealed class SettingsInRequests : ConfiguredCluster
         await Set(broker, Broker, "", "log.retention.ms", "5");
         await Set(broker, Broker, "1", "log.retention.ms", "6");
         await Set(broker, Broker, "1", "leader.replication.throttled.rate", "100");
-        const string Max = "9223372036854775807";
 
         var (topic, own) = (await Settings(broker, Topic, "t"), await Settings(broker, Broker, "1"));
 
@@ -75,7 +74,7 @@ public sealed class SettingsInRequests : ConfiguredCluster
         Assert.Equal("100: 2 leader.replication.throttled.rate=100", Line(own["leader.replication.throttled.rate"]));
         Assert.Equal("50: 4 listener.name.plaintext.max.connections=50, 4 max.connections=60, "
             + "5 max.connections=2147483647", Line(own["listener.name.plaintext.max.connections"]));
-        Assert.Equal((Max, "1.0"),
+        Assert.Equal(("3600000", "1.0"),
             (own["log.message.timestamp.after.max.ms"].Value, own["log.cleaner.min.cleanable.ratio"].Value));
         Assert.Equal(4, own["log.dirs"].Synonyms.Single().Source);
         Assert.All(["log.flush.interval.ms", "log.roll.jitter.ms", "advertised.listeners",

@@ -272,7 +272,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
             T answer = default!;
             var errands = new Errands(Partitions);
             errands.Add(id, id, _ => answer = read(Partitions.Find(id)!));
-            errands.RunAsync(id).GetAwaiter().GetResult();
+            Task.WhenAny(errands.RunAsync(id), Partitions.Completion).Unwrap().GetAwaiter().GetResult();
             return answer;
         }
 

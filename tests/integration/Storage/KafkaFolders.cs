@@ -62,7 +62,7 @@ public sealed class KafkaFolders : LogOnDisk
 
         var folder = OpenFolder();
 
-        Assert.Equal(9000, folder.Logs[T].Shapes[0] is var (_, _, agedFromMs) ? agedFromMs : 0);
+        Assert.Equal(9000, folder.Logs[T].Segments[0].MaxTimestamp);
         await folder.CloseAsync();
     }
 

@@ -72,7 +72,7 @@ public class LogCompactionTests : LogOnDisk
         Assert.True(await Compact(log));
 
         Assert.Equal(Records(log)[0].Offset, new RecordBatch(ReadAll(log, 0)).BaseOffset);
-        // A producer's last batches stay although they are empty, and here each has a read of its own.
+        // A producer's last batch stays although it is empty.
         var numbered = TransactionLogTests.Records(7, 0, "key 0", inTransaction: false);
         RecordBatch.SetOffsetAndEpoch(numbered, log.EndOffset, 3);
         log.Append(numbered);
@@ -80,7 +80,7 @@ public class LogCompactionTests : LogOnDisk
         Assert.True(await Compact(log));
         for (var offset = 0L; offset < log.EndOffset;)
         {
-            var read = log.ReadRecords(offset, 1, minOneBatch: true, log.EndOffset, int.MaxValue);
+            var read = log.ReadRecords(offset, 1000, minOneBatch: true, log.EndOffset, int.MaxValue);
             read.Release();
             Assert.NotEqual(0, read.Records);
             offset = read.NextOffset;

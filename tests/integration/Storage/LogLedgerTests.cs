@@ -131,14 +131,19 @@ public class LogLedgerTests : LogOnDisk
     public async Task A_crash_while_a_log_is_being_emptied_is_not_reported_as_a_loss(int segmentsLeft, string bootId)
     {
         await WriteAsync(stopCleanly: true);
-        var disk = new FaultyDisk(Disk);
-        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Logged);
-        disk.BeforeFolderFlush = () =>
+        var isEmptying = false;
+        var disk = new FaultyDisk(Disk)
         {
-            if (Segments.Length == segmentsLeft) throw new IOException("the broker crashes");
+            BeforeUse = (_, _) =>
+            {
+                if (isEmptying && Segments.Length == segmentsLeft) throw new IOException("the broker crashes");
+            },
         };
+        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Logged);
+        isEmptying = true;
 
         Assert.Throws<IOException>(() => folder.Logs[T].RestartAt(50));
+        isEmptying = false;
         folder.Abandon();
 
         folder = OpenFolder(bootId);

@@ -32,6 +32,7 @@ public abstract class LogOnDisk : IDisposable
         var all = new List<byte>();
         while (true)
         {
+            LoopBudget.Renew();
             var slice = log.Read(from, 1000, minOneBatch: true, below ?? log.EndOffset);
             if (slice.Length == 0) return [.. all];
             all.AddRange(slice.Memory.ToArray());
