@@ -72,8 +72,20 @@ public sealed partial class BrokerCluster : ICluster
         set => AdoptEpoch(value, value);
     }
 
-    bool ICluster.IsLegacy(BrokerId broker) =>
-        Roster is not { } roster || !roster.Known.Contains(broker) || roster.Legacy.Contains(broker);
+    /// <inheritdoc cref="Replication.Controllers.StoredRoster.UpToDate"/>
+    internal BrokerSet UpToDate
+    {
+        get
+        {
+            lock (_gate) return field;
+        }
+        set
+        {
+            lock (_gate) field = value;
+        }
+    } = BrokerSet.Empty;
+
+    bool ICluster.IsLegacy(BrokerId broker) => !UpToDate.Contains(broker);
 
     BrokerEpoch ICluster.RoleEpoch => new(Volatile.Read(ref _roleEpoch));
 

@@ -43,6 +43,9 @@ public sealed class KafkaServer(
 
     public RequestTimes Times { get; } = new(clock);
 
+    /// <summary>The <see cref="Caller.Connection"/> of the latest connection.</summary>
+    internal long LastConnection => Volatile.Read(ref _lastConnection);
+
     /// <summary>The limits on the number of connections, or null if there are none.</summary>
     internal ConnectionLimits? Limits { get; init; }
 
@@ -98,9 +101,6 @@ public sealed class KafkaServer(
     }
 
     /// <summary>Whatever goes wrong here ends only this connection.</summary>
-    /// <summary>The <see cref="Caller.Connection"/> of the latest connection.</summary>
-    internal long LastConnection => Volatile.Read(ref _lastConnection);
-
     private async Task AdmitAsync(IConnection accepted, string? listener)
     {
         var remote = accepted.Remote;

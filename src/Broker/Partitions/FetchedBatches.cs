@@ -51,7 +51,8 @@ public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswer
             new(request.LeaderEpoch, request.From, error, result.HighWatermark, result.LogStartOffset, batches)
             {
                 FirstGap = PartitionLog.FirstGapIn(bytes.Span, request.From),
-                Horizon = result.Horizon is { } named ? new(named.Offset, named.Version) : Horizon.Unknown,
+                Horizon = result.Horizon is { } named ? new(named.Offset, named.Version)
+                    : request.Partition.Settings.Compacts ? Horizon.Unknown : default,
             };
         return new(request, answer, bytes, fault) { AppendedMs = result.AppendedMs };
     }

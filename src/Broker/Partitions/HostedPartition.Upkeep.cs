@@ -9,7 +9,7 @@ public sealed partial class HostedPartition
 {
     private static readonly long MaxCleanerBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4;
 
-    private bool _hasFlushDeadline, _looksForSuccessor;
+    private bool _hasFlushDeadline, _looksForSuccessor, _hasWarnedOfClock;
     private List<AnswerDelete>? _answersAfterStart;     // null while the log's start needn't be stored
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
 
@@ -64,20 +64,28 @@ public sealed partial class HostedPartition
     {
         if (IsParked || (State.Lead is null && !IsDiskFull)) return;
         if (!log.Settings.Deletes) return;
-        var (before, settings, nowMs) = (State.Log.Start, log.Settings, ConfirmedNowMs());
-        var start = Retention.StartAfter(log.Shapes, before,
-            new(nowMs is null ? -1 : settings.RetentionMs, settings.RetentionBytes), nowMs ?? 0,
-            host.Replica.DeletableUpTo(State));
+        var (before, nowMs) = (State.Log.Start, ConfirmedNowMs());
+        var start = StartAt(nowMs);
+        if (nowMs is null && !_hasWarnedOfClock && StartAt(host.Clock.WallMs) > start)
+        {
+            _hasWarnedOfClock = true;
+            host.LogWarning($"{id}: retention.ms deletes nothing until another broker has confirmed the date");
+        }
         if (start == before) return;
         MoveStart(start);
         host.LogInfo($"{id}: retention deleted the records with offsets {before} to {start - 1}");
+
+        long StartAt(long? nowMs) => Retention.StartAfter(log.Shapes, before,
+            new(nowMs is null ? -1 : log.Settings.RetentionMs, log.Settings.RetentionBytes), nowMs ?? 0,
+            host.Replica.DeletableUpTo(State));
     }
 
     /// <summary>Returns the time that another broker's clock has reached too, or null while none is known. No second
-    /// clock can be expected of a log without followers, or with only legacy ones.</summary>
+    /// clock can be expected on a full disk, which stops all fetching, or of a log with only legacy followers or none.
+    /// </summary>
     [Rule("LOG-RETAIN-5")]
-    private long? ConfirmedNowMs() => host.Clock.WallMs
-        - (host.Clocks.AheadMs ?? (State.Replicas.Remove(host.Replica.Me).All(host.Cluster.IsLegacy) ? 0 : null));
+    private long? ConfirmedNowMs() => host.Clock.WallMs - (host.Clocks.AheadMs
+        ?? (IsDiskFull || State.Replicas.Remove(host.Replica.Me).All(host.Cluster.IsLegacy) ? 0 : null));
 
     /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>
     [Rule("LOG-COMPACT-1")]

@@ -228,7 +228,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     private static void Describe(PartitionLog log, RecordSlice read, FetchPartitionResult result)
     {
         result.AppendedMs = log.ClosedAtMs(read);
-        if (!log.Settings.Compacts) return;
+        if (!log.Settings.Compacts && log.DirtyFrom == 0) return;
         result.Horizon = new() { Offset = log.Horizon.Offset, Version = log.Horizon.Version };
     }
 

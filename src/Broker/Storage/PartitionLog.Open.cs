@@ -81,6 +81,8 @@ public sealed partial class PartitionLog
             opened.LostBelow = BeforeGaps(segments).LastOrDefault() is { } gap
                 ? segments[segments.IndexOf(gap) + 1].BaseOffset
                 : lacksSegments ? opened.StartOffset : 0;
+        // A follower may have the only copy of what this log has lost.
+        if (opened.LostBelow > 0) opened.Horizon = opened.Horizon with { Offset = 0 };
         opened._highWatermark = Math.Clamp(highWatermark, opened.StartOffset, opened.EndOffset);
         opened.LoadProducers(Math.Min(opened._highWatermark, indexedUpTo));
         // This broker stores an epoch before its first batch, so in its own log a batch that knows better is damaged.

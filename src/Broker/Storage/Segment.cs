@@ -116,8 +116,12 @@ public sealed class Segment : IDisposable
     /// <summary>Returns the time of the last append, or −1 if the segment is empty. A later timestamp that has passed
     /// counts instead, because the machine's date may have been behind when the file was written.</summary>
     [Rule("LOG-RETAIN-4")]
-    internal long AgedFromMs(long nowMs) =>
-        Size == 0 ? -1 : MaxTimestamp <= nowMs ? Math.Max(WrittenMs, MaxTimestamp) : WrittenMs;
+    internal long AgedFromMs(long nowMs)
+    {
+        if (Size == 0) return -1;
+        if (WrittenMs > nowMs) WrittenMs = nowMs;       // The date was ahead then.
+        return MaxTimestamp <= nowMs ? Math.Max(WrittenMs, MaxTimestamp) : WrittenMs;
+    }
 
     /// <summary>Sets the time of the last append.</summary>
     internal void Backdate(long writtenMs)

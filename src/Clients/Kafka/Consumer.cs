@@ -75,6 +75,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     private readonly Dictionary<int, PendingFetch> _inFlight = [];
     private readonly Dictionary<(string Topic, int Partition), long> _highWatermarks = [];
     private readonly HashSet<(string Topic, int Partition)> _outOfRange = [];
+    private readonly HashSet<(string Topic, int Partition)> _diverging = [];
+    // The positions before a rewind, until it is known whether records are lost or merely compacted.
+    private readonly Dictionary<(string Topic, int Partition), long> _rewoundFrom = [];
     private readonly LastSeenEpochs _epochs = new(cluster.Clock);
     private readonly SingleCallerGuard _guard = new("a consumer");
 
@@ -95,6 +98,8 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     {
         _positions[(topic, partition)] = offset;
         _outOfRange.Remove((topic, partition));
+        _diverging.Remove((topic, partition));
+        _rewoundFrom.Remove((topic, partition));
         _epochs.Set((topic, partition), leaderEpoch, offset);
     }
 
@@ -234,8 +239,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         var position = _positions[(topic, partition.Index)];
         if (partition.Error != ErrorCode.None)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index} at offset {position}");
-        if (partition.DivergingEpoch is { Epoch: >= 0 } shared) Rewind(topic, partition.Index, shared);
-        if (partition.DivergingEpoch is { Epoch: >= 0 }) return true;
+        if (partition.DivergingEpoch is { Epoch: >= 0 } shared) return TryRewind((topic, partition.Index), shared);
+        _diverging.Remove((topic, partition.Index));
+        if (_rewoundFrom.Count > 0) CheckRewind((topic, partition.Index), position, partition.HighWatermark);
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
         var aborted = partition.AbortedTransactions is [_, ..] listed ? new AbortedBatches(listed) : null;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
@@ -249,6 +255,11 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             var isAborted = aborted?.Contains(batch) ?? false;
             if (batch.NextOffset > position)
             {
+                if (batch.Count > 0 && _rewoundFrom.Count > 0)
+                {
+                    CheckRewind((topic, partition.Index), position, batch.BaseOffset);
+                    _rewoundFrom.Remove((topic, partition.Index));
+                }
                 if (!batch.IsControl && !isAborted) Read(topic, partition.Index, position, batch, records);
                 if (batch.LeaderEpoch != _epochs.Of((topic, partition.Index)).Epoch)
                     _epochs.Set((topic, partition.Index), batch.LeaderEpoch, position);
@@ -260,18 +271,29 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         return true;
     }
 
-    /// <summary>The leader lacks the consumer's last record. If it lacks that record's whole epoch, all of the epoch
-    /// is lost.</summary>
-    private void Rewind(string topic, int partition, DivergingEpoch shared)
+    /// <summary>Goes back to where the leader's log may differ from what was read. If the leader lacks the last
+    /// record's epoch, that is the epoch's start. The first try only asks for new metadata, because the topic may
+    /// have been created again.</summary>
+    private bool TryRewind((string Topic, int Partition) p, DivergingEpoch shared)
     {
-        var (position, (epoch, since)) = (_positions[(topic, partition)], _epochs.Of((topic, partition)));
-        var offset = Math.Min(shared.EndOffset, shared.Epoch < epoch ? since : position);
-        if (offset < position && settings.ResetTo is null)
+        if (_diverging.Add(p)) return false;
+        var (from, (epoch, since)) = (_rewoundFrom.GetValueOrDefault(p, _positions[p]), _epochs.Of(p));
+        var offset = Math.Min(shared.EndOffset, shared.Epoch < epoch ? since : _positions[p]);
+        Assign(p.Topic, p.Partition, offset, shared.Epoch);
+        if (offset < from) _rewoundFrom[p] = from;
+        return true;
+    }
+
+    /// <summary>Reports a truncation if the leader's log ends, or has a record, below the position before a rewind.
+    /// </summary>
+    private void CheckRewind((string Topic, int Partition) p, long position, long found)
+    {
+        if (!_rewoundFrom.TryGetValue(p, out var from) || found >= from) return;
+        if (settings.ResetTo is null)
             throw new KafkaException(ErrorCode.OffsetOutOfRange,
-                $"{topic}-{partition} was truncated: its offsets {offset} to {position - 1} are lost");
-        if (offset < position)
-            (settings.WasTruncated ?? settings.WasReset)?.Invoke(new(topic, partition), position, offset);
-        Assign(topic, partition, offset, shared.Epoch);
+                $"{p.Topic}-{p.Partition} was truncated: its offsets {position} to {from - 1} are lost");
+        _rewoundFrom.Remove(p);
+        (settings.WasTruncated ?? settings.WasReset)?.Invoke(new(p.Topic, p.Partition), from, position);
     }
 
     private void Read(string topic, int partition, long from, RecordBatch batch, List<ConsumedRecord> records)

@@ -18,6 +18,15 @@ internal sealed record StoredRoster(Roster Roster, ImmutableSortedDictionary<Bro
 {
     public static readonly StoredRoster Empty = new(new([], []), ImmutableSortedDictionary<BrokerId, long>.Empty);
 
+    /// <summary>The latest broker epoch in which each broker has declared that it knows REPL-FORGET-1 and LOG-RETAIN-5.
+    /// Older releases drop these entries when they write the znode, and the running brokers then declare it again.
+    /// </summary>
+    public ImmutableSortedDictionary<BrokerId, long> Declared { get; init; } =
+        ImmutableSortedDictionary<BrokerId, long>.Empty;
+
+    /// <summary>The brokers that have declared that in their latest registration.</summary>
+    public BrokerSet UpToDate => BrokerSet.Of(Declared.Intersect(Vouched).Select(one => one.Key)).Except(Roster.Legacy);
+
     /// <summary>Returns the roster as updated by a registered broker. A broker can clear only its own legacy flag, and
     /// only for its current broker epoch, because it may be downgraded before it registers again.</summary>
     [Rule("CTRL-REG-11")]
@@ -25,9 +34,10 @@ internal sealed record StoredRoster(Roster Roster, ImmutableSortedDictionary<Bro
     {
         var unvouched = BrokerSet.Of(live.Where(b => b.Id != me && IsNew(b.Id, b.Epoch)).Select(b => b.Id));
         var (known, legacy) = (Roster.Known.Union(unvouched).Add(me), Roster.Legacy.Union(unvouched));
-        return IsNew(me, myEpoch)
+        StoredRoster next = IsNew(me, myEpoch)
             ? new(new(known, legacy.Remove(me)), Vouched.SetItem(me, myEpoch.Value))
             : new(new(known, legacy), Vouched);
+        return next with { Declared = Declared.SetItem(me, Math.Max(myEpoch.Value, Declared.GetValueOrDefault(me))) };
     }
 
     private bool IsNew(BrokerId id, BrokerEpoch epoch) => !Vouched.TryGetValue(id, out var last) || epoch.Value > last;

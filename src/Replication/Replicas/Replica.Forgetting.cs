@@ -8,7 +8,7 @@ namespace Reference.Replication.Replicas;
 /// <param name="Version">Changes whenever the log may have forgotten more.</param>
 internal readonly partial record struct Horizon(long Offset, long Version) : IFingerprinted
 {
-    /// <summary>The horizon of a leader that names none, such as Kafka's.</summary>
+    /// <summary>The horizon of a compacted log whose leader names none, such as Kafka's.</summary>
     public static readonly Horizon Unknown = new(long.MaxValue, -1);
 }
 

@@ -33,7 +33,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     public Dictionary<int, IClock> OwnClocks { get; } = [];
 
     /// <summary>The id that Metadata gives each topic.</summary>
-    public Guid TopicId { get; init; }
+    public Guid TopicId { get; set; }
 
     public SortedDictionary<string, string> TopicOverrides { get; } = [];
 

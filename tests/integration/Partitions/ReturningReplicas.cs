@@ -91,6 +91,30 @@ public sealed class ReturningReplicas : IAsyncLifetime
         Assert.False(returned.ReadInLoop(T0, _ => returned.Logged.Any(line => line.Contains("copies the leader's"))));
     }
 
+    [Theory, InlineData("compact"), InlineData("delete")]
+    public async Task A_replica_keeps_the_only_copy_of_what_its_leader_has_lost(string policy)
+    {
+        _all.Adjust = s => s with { LogCleanerEnable = false, MinInsyncReplicas = 1 };
+        foreach (var id in Replicas) await _all.StopAsync(id, cleanly: true);
+        _all.TopicOverrides["cleanup.policy"] = policy;
+        foreach (var id in Replicas) _all.Start(id);
+        await _all.SetLeader(T0, leader: 1, ++_epoch, Replicas, Replicas);
+        for (var n = 0; n < 8; n++)
+        {
+            if (n == 4) await Leave();
+            await Write($"key {n}", "value");
+        }
+        foreach (var id in Others) await _all.StopAsync(id, cleanly: true);
+        foreach (var offset in (int[])[2, 4]) File.Delete($"{_all.FolderOf(1)}/t-0/{offset:D20}.log");
+        _all.Start(1);
+        _all.Start(3);
+
+        await _all.SetLeader(T0, leader: 1, ++_epoch, isr: [1], Replicas);
+
+        await Until(() => _all.StateOf(T0).Isr.Count == 2);
+        Assert.Contains("key 3", KeysOf(3));
+    }
+
     private async Task Leave()
     {
         await _all.StopAsync(3, cleanly: true);

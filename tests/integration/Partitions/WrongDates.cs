@@ -63,6 +63,25 @@ public sealed class WrongDates : IAsyncDisposable
         Assert.Equal(1, await StartAfterRetention(1));
     }
 
+    [Fact, Trait("Rule", "LOG-RETAIN-4")]
+    public async Task A_file_from_the_future_ages_from_the_first_check()
+    {
+        _all.Start(1);
+        await _all.SetLeader(T0, leader: 1, epoch: 0, isr: [1], replicas: [1]);
+        await Write(NowMs);
+        await _all.StopAsync(1, cleanly: true);
+        File.SetLastWriteTimeUtc($"{_all.FolderOf(1)}/t-0/{0:D20}.log", DateTime.UtcNow.AddYears(1));
+        _all.OwnClocks[1] = _clocks[1];
+        _all.Start(1);
+        await _all.SetLeader(T0, leader: 1, epoch: 1, isr: [1], replicas: [1]);
+        await Until(() => _all.Brokers[1].ReplicaOf(T0).HighWatermark == 1);
+        Assert.Equal(0, await StartAfterRetention(1));
+
+        _clocks[1].AheadMs = 8 * DayMs;
+
+        Assert.Equal(1, await StartAfterRetention(1));
+    }
+
     [Fact]
     public async Task A_timestamp_over_an_hour_ahead_is_refused_by_default()
     {

@@ -15,6 +15,7 @@ namespace Reference.Broker.Cluster;
 internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> report, IClock clock, ILogger log)
 {
     private const string Path = "/brokers/known", Purpose = "update the list of known brokers";
+    private const string DeclaredKey = "forgetting_epochs";
 
     private readonly ZnodeWatchLoop _watchLoop = new(Purpose, clock, log);
     private readonly TaskCompletionSource _entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -69,12 +70,12 @@ internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> re
             var next = stored ?? StoredRoster.Empty;
             if (epoch != BrokerEpoch.Unknown) next = next.UpdatedBy(cluster.Self, epoch, _live);
             // Report before writing, in case an ACL denies the write. Skip this if no valid list has ever been stored.
-            if (stored is not null) Report(next.Roster);
+            if (stored is not null) Report(next);
             if (epoch == BrokerEpoch.Unknown || next == stored) return true;
 
             if (stat is not { } old) await client.CreateAsync(Path, DataOf(next)).ConfigureAwait(false);
             else await client.SetDataAsync(Path, DataOf(next), old.Version).ConfigureAwait(false);
-            Report(next.Roster);
+            Report(next);
             return true;
         }
         catch (ZooKeeperException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists)
@@ -83,17 +84,26 @@ internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> re
         }
     }
 
-    private void Report(Roster roster) => report(cluster.Roster = roster);
+    private void Report(StoredRoster stored)
+    {
+        cluster.UpToDate = stored.UpToDate;
+        report(cluster.Roster = stored.Roster);
+    }
 
     private static Blob DataOf(StoredRoster stored) => Blob.Wrap(ZnodeJson.Json(w =>
     {
         w.WriteNumber("version", 1);
         ZnodeJson.WriteBrokers(w, "brokers", stored.Roster.Known);
         ZnodeJson.WriteBrokers(w, "legacy", stored.Roster.Legacy);
-        w.WriteStartObject("vouched_epochs");
-        foreach (var (id, epoch) in stored.Vouched)
-            w.WriteNumber(id.Value.ToString(CultureInfo.InvariantCulture), epoch);
-        w.WriteEndObject();
+        WriteEpochs("vouched_epochs", stored.Vouched);
+        WriteEpochs(DeclaredKey, stored.Declared);
+
+        void WriteEpochs(string key, ImmutableSortedDictionary<BrokerId, long> epochs)
+        {
+            w.WriteStartObject(key);
+            foreach (var (id, epoch) in epochs) w.WriteNumber(id.Value.ToString(CultureInfo.InvariantCulture), epoch);
+            w.WriteEndObject();
+        }
     }));
 
     private static StoredRoster? Parse(Blob data, ILogger log)
@@ -101,9 +111,16 @@ internal sealed class KnownBrokersWatch(BrokerCluster cluster, Action<Roster> re
         try
         {
             using var json = JsonDocument.Parse(data.Memory);
-            var vouched = json.RootElement.GetProperty("vouched_epochs").EnumerateObject().ToImmutableSortedDictionary(
-                one => new BrokerId(int.Parse(one.Name, CultureInfo.InvariantCulture)), one => one.Value.GetInt64());
-            return new(new(BrokersIn("brokers"), BrokersIn("legacy")), vouched);
+            var vouched = EpochsIn(json.RootElement.GetProperty("vouched_epochs"));
+            var stored = new StoredRoster(new(BrokersIn("brokers"), BrokersIn("legacy")), vouched);
+            return json.RootElement.TryGetProperty(DeclaredKey, out var declared)
+                ? stored with { Declared = EpochsIn(declared) }
+                : stored;
+
+            static ImmutableSortedDictionary<BrokerId, long> EpochsIn(JsonElement epochs) =>
+                epochs.EnumerateObject().ToImmutableSortedDictionary(
+                    one => new BrokerId(int.Parse(one.Name, CultureInfo.InvariantCulture)),
+                    one => one.Value.GetInt64());
 
             BrokerSet BrokersIn(string key) =>
                 [.. ZnodeJson.Brokers(json.RootElement.GetProperty(key)).Where(broker => broker.Value >= 0)];
