@@ -24,9 +24,7 @@ internal static class PartitionJudge
         // Skip a log whose first offsets have no leader epoch, because the model can't represent it. That happens if
         // the leader epoch cache of a compacted log was rebuilt.
         if (was.Log.Epochs.Entries is [var oldest, ..] && oldest.StartOffset > was.Log.Start) return null;
-        // The model has no compaction, and so no follower that copies a log anew because of it.
-        if (input is FetchAnswered { FirstGap: < long.MaxValue } && step.Effects.Any(e => e is TruncateFully))
-            return null;
+        if (CopiesAnew(input, step)) return null;
         var replica = ViewOf(core.Me, was, isLost: was.IsIncomplete && now.Lead is null);
         Refusal? refusal = null;
 

@@ -58,8 +58,8 @@ internal static class ReplicaDutyJudge
             EpochEndAnswered i => new M.FollowerInput_Answered(
                 new M.Request_AskEpochEnd(i.LeaderEpoch.Value, i.Asked.Value),
                 i.Error == ReplicaError.None ? new M.Response_EpochEnd(i.End.Epoch.Value) : new M.Response_Failure()),
-            FetchAnswered i =>
-                new M.FollowerInput_Answered(new M.Request_Fetch(i.LeaderEpoch.Value, i.Offset), ResponseIn(was, i)),
+            FetchAnswered i => new M.FollowerInput_Answered(new M.Request_Fetch(i.LeaderEpoch.Value, i.Offset),
+                ReplicaView.CopiesAnew(i, step) ? new M.Response_Unusable() : ResponseIn(was, i)),
             Flushed i => new M.FollowerInput_Answered(new M.Request_Flush(i.Offset), new M.Response_Flushed()),
             LeaderUnreachable i when Follows(was) && i.LeaderEpoch == was.EnteredEpoch =>
                 new M.FollowerInput_Answered(NextOf(before), new M.Response_Failure()),

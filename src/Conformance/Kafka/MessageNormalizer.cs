@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Reference.Replication.Groups.Membership;
 using Reference.Wire.Batches;
+using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
 namespace Reference.Conformance.Kafka;
@@ -78,7 +79,7 @@ internal sealed class MessageNormalizer(string prefix)
     {
         JsonObject tree = [];
         foreach (var field in fields.Where(one =>
-            one.Versions.Contains(form.Version) && !IgnoredFields.Contains(one.Name)))
+            one.Versions.Contains(form.Version) && !IgnoredFields.Contains(one.Name) && one.Tag < OwnTags.First))
         {
             var value = field.For(form.Version, flexible: false).ValueIn(message);
             if (value is ErrorCode.None || (!form.IsResponse && field.Tag >= 0)) continue;

@@ -195,7 +195,7 @@ public sealed class FetchPartitionResult
 /// counts its own from 0.</summary>
 internal static class OwnTags
 {
-    public const int Clock = 7000, Horizon = 7001, Appended = 7002;
+    public const int First = 7000, Clock = First, Horizon = First + 1, Appended = First + 2;
 }
 
 /// <summary>The offset below which compaction may have removed tombstones or markers, and a number that changes

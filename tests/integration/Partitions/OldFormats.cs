@@ -120,9 +120,9 @@ public sealed class OldFormats : ConfiguredCluster
                         bootstrap_servers=sys.argv[1], api_version=release, compression_type=codec, linger_ms=20)
                     records = [(None if i == 1 else b"k", None if i == 2 else b"%d" % (len(sent) + i) * 200)
                         for i in range(5)]
-                    futures = [producer.send("t", key=k, value=v, timestamp_ms=2**41 + 7) for k, v in records]
+                    futures = [producer.send("t", key=k, value=v, timestamp_ms=2**40 + 7) for k, v in records]
                     assert [f.get(60).offset for f in futures] == list(range(len(sent), len(sent) + 5))
-                    sent += [(k, v, 2**41 + 7 if release >= (0, 10) else -1) for k, v in records]
+                    sent += [(k, v, 2**40 + 7 if release >= (0, 10) else -1) for k, v in records]
                     producer.close()
             for release in releases:
                 consumer = KafkaConsumer(bootstrap_servers=sys.argv[1], api_version=release, consumer_timeout_ms=60000)

@@ -27,7 +27,7 @@ public sealed class LogBitFlipTests
     private static readonly (string Name, bool Changes, Func<LogFolder, PartitionLog, string> Answer)[] ReadPaths =
     [
         ("start", false, (folder, log) => $"{log.StartOffset} {log.EndOffset} {Text(folder.Logs.Keys)}"),
-        ("retention", false, (_, log) => Text(log.Shapes)),
+        ("retention", false, (_, log) => Text(ShapesOf(log))),
         ("epochs", false, (_, log) => Text(Enumerable.Range(Start + 1, End - Start)
             .Select(offset => log.Epochs.LastBefore(offset)))),
         ("producers", false, (_, log) => ProducersOf(log)),
@@ -93,6 +93,10 @@ public sealed class LogBitFlipTests
 
         Assert.Equal(Start, Open(disk, []).Logs[Id].StartOffset);
     }
+
+    /// <summary>The times of the files differ between runs, so this has the largest timestamps instead.</summary>
+    private static IEnumerable<(long, int, long)> ShapesOf(PartitionLog log) =>
+        log.Segments.Select(segment => (segment.NextOffset, segment.Size, segment.MaxTimestamp));
 
     private static void Check(DamageTime moment, params byte[] masks)
     {
@@ -231,7 +235,7 @@ public sealed class LogBitFlipTests
     {
         folder.PrepareTruncation(Id, 13);
         log.TruncateTo(13);
-        return $"{Text(log.Shapes)} {ProducersOf(log)}";
+        return $"{Text(ShapesOf(log))} {ProducersOf(log)}";
     }
 
     private static string Compact(LogFolder folder, PartitionLog log)

@@ -9,7 +9,10 @@ public class PartitionChecksTests
 {
     private static WorldEntry OneReplica => PartitionChecks.All.Single(world => world.Name == "spec-replica");
 
-    public static TheoryData<string> Bugs => [.. ZooBugs.All.Where(bug => bug.Fits(OneReplica)).Select(bug => bug.Id)];
+    /// <summary>Only replicas with records can differ in what they have forgotten, as in the worlds compaction-….
+    /// </summary>
+    public static TheoryData<string> Bugs => [.. ZooBugs.All
+        .Where(bug => bug.Fits(OneReplica) && !bug.Rule.StartsWith("REPL-FORGET")).Select(bug => bug.Id)];
 
     [Theory, MemberData(nameof(Bugs)), Trait("Tier", "Full")]
     public void The_specification_finds_each_known_bug_of_a_replica(string id)
