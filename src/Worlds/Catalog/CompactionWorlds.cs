@@ -29,7 +29,7 @@ internal static class CompactionWorlds
     });
 
     /// <param name="legacy">The rules of a legacy broker among the three, if there is one.</param>
-    public static WorldEntry Entry(string name, Type? legacy = null)
+    public static WorldEntry Entry(string name, CoreClass? legacy = null)
     {
         var setup = Setups[name] with { Legacy = legacy };
         return WorldEntry.Of(legacy is null ? name : $"{name}-legacy", Areas.Replicas, setup.ToString, 3,

@@ -11,7 +11,7 @@ namespace Reference.Worlds.Compacting;
 internal sealed record CompactionSetup(string Name, ImmutableArray<Written> Writes)
 {
     /// <summary>The rules of broker 3 if it is a legacy broker, or else null.</summary>
-    public Type? Legacy { get; init; }
+    public CoreClass? Legacy { get; init; }
 
     public override string ToString() => $"compaction: 3 replicas{(Legacy is null ? "" : ", one of them legacy")}, "
         + $"{Name}, 1 absence, 1 new leader, 1 restart";

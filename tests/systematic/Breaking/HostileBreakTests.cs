@@ -31,7 +31,7 @@ public class HostileBreakTests
             _ when rule == "CTRL-LEAD-11" =>
                 SpecifiedWorlds.All.Single(w => w.Name == "spec-disks").Unguarded(new(rules, [])),
             "REPL-FORGET" => CompactionWorlds.Entry("compaction-delete", rule == "REPL-FORGET-2"
-                ? typeof(Reference.Worlds.Zoo.MissesTombstone) : null).Unguarded(new(rules, [])),
+                ? new(typeof(Reference.Worlds.Zoo.MissesTombstone)) : null).Unguarded(new(rules, [])),
             "CTRL-MIX" => SpecifiedWorlds.All.Single(w => w.Name == "spec-mixed").Unguarded(new(rules, [])),
             _ => world.Unguarded(new(rules, [])),
         };

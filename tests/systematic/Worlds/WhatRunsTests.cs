@@ -70,7 +70,11 @@ public static class WhatRunsTests
     [Fact, Trait("Tier", "Full")]
     public static void Random_runs_apply_each_rule_and_cause_each_effect()
     {
-        WorldEntry[] worlds = [.. SpecifiedWorlds.All, .. WorldCatalog.All, ZooWorlds.RestoredDisk()];
+        WorldEntry[] worlds =
+        [
+            .. SpecifiedWorlds.All, .. WorldCatalog.All, ZooWorlds.RestoredDisk(),
+            CompactionWorlds.Entry("compaction-delete"),
+        ];
         var due = worlds.SelectMany(world => world.Cores).Intersect(Types).ToDictionary(core => core, PartsOf);
         var rules = due.Keys.Aggregate(Rules.Correct, (all, core) => all.With(Observed(core)));
 
