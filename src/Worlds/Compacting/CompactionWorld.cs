@@ -51,7 +51,7 @@ internal sealed partial record CompactionWorld : IWorld<CompactionWorld>
         ["write", "fetch", "compact", "!leave the ISR", "!new leader", "!restart"];
 
     public static IReadOnlyList<string> Goals { get; } =
-        ["a tombstone or a marker is removed", "the absent replica returns to the ISR"];
+        ["a tombstone or a marker is removed", "the absent replica is in sync again"];
 
     [NotInFingerprint("a run ends when an invariant is broken")]
     public Broken? Broken { get; private init; }

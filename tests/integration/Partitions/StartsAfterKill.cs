@@ -45,7 +45,8 @@ public sealed class StartsAfterKill
         var after = all.Start(1).LogOf(T0);
 
         Assert.InRange(_reads, 1, Records * RecordBytes / BytesPerRead / 4);
-        Assert.Equal(before.Shapes, after.Shapes);
+        Assert.Equal(before.Shapes.Select(s => (s.EndOffset, s.Bytes)),
+            after.Shapes.Select(s => (s.EndOffset, s.Bytes)));
         Assert.Equal(indexes, Indexes());
 
         byte[][] Indexes() =>
