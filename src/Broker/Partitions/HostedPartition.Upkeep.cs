@@ -65,6 +65,8 @@ public sealed partial class HostedPartition
         if (IsParked || (State.Lead is null && !IsDiskFull)) return;
         if (!log.Settings.Deletes) return;
         var (before, nowMs) = (State.Log.Start, ConfirmedNowMs());
+        if (nowMs is null && State.Partition?.Leader is { Value: >= 0 } leader && leader != host.Replica.Me)
+            host.FetcherOf(leader).AskDate();
         var start = StartAt(nowMs);
         if (nowMs is null && !_hasWarnedOfClock && StartAt(host.Clock.WallMs) > start)
         {
@@ -81,11 +83,10 @@ public sealed partial class HostedPartition
     }
 
     /// <summary>Returns the time that another broker's clock has reached too, or null while none is known. No second
-    /// clock can be expected on a full disk, which stops all fetching, or of a log with only legacy followers or none.
-    /// </summary>
+    /// clock can be expected of a log whose other replicas are all legacy, or that has none.</summary>
     [Rule("LOG-RETAIN-5")]
     private long? ConfirmedNowMs() => host.Clock.WallMs - (host.Clocks.AheadMs
-        ?? (IsDiskFull || State.Replicas.Remove(host.Replica.Me).All(host.Cluster.IsLegacy) ? 0 : null));
+        ?? (State.Replicas.Remove(host.Replica.Me).All(host.Cluster.IsLegacy) ? 0 : null));
 
     /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>
     [Rule("LOG-COMPACT-1")]

@@ -78,7 +78,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private long _quietFromMs;      // from when only partitions that are behind seem to need the connection
     private int _shortPolls;
     private long _patienceMs = PreemptShortAfterMs;
-    private bool _isRunning, _isWatched;
+    private bool _isRunning, _isWatched, _needsDate;
 
     /// <summary>Starts to fetch a partition's records from the given offset.</summary>
     public void Fetch(HostedPartition partition, LeaderEpoch epoch, long from)
@@ -121,6 +121,15 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             _queries.Remove(partition.Id);
         }
         _storing.Remove(partition.Id);
+    }
+
+    /// <summary>Learns the leader's date from a fetch of no partition, for a follower that has no room to fetch.
+    /// </summary>
+    [Rule("LOG-RETAIN-5")]
+    internal void AskDate()
+    {
+        lock (_gate) _needsDate = true;
+        Wake();
     }
 
     /// <inheritdoc/>
@@ -169,13 +178,14 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private async Task RunAsync()
     {
         await Task.Yield();     // don't block the event loop that registered the request
-        while (KeepRunning())
+        while (KeepRunning(out var asksDate))
         {
             try
             {
                 if (_connection is { IsBroken: true }) Disconnect();
                 _connection ??= await cluster.Connect(leader, closing).ConfigureAwait(false);
                 _connection.AnswersInline = true;
+                if (asksDate) await AskDateAsync(_connection).ConfigureAwait(false);
                 await AskEpochEndsAsync(_connection).ConfigureAwait(false);
                 await FetchAsync(_connection).ConfigureAwait(false);
             }
@@ -191,11 +201,12 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
     }
 
-    private bool KeepRunning()
+    private bool KeepRunning(out bool asksDate)
     {
         lock (_gate)
         {
-            _isRunning = _fetches.Count + _queries.Count > 0 && !closing.IsCancellationRequested;
+            (asksDate, _needsDate) = (_needsDate, false);
+            _isRunning = (asksDate || _fetches.Count + _queries.Count > 0) && !closing.IsCancellationRequested;
             return _isRunning;
         }
     }
@@ -211,6 +222,16 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _connection?.Dispose();
         _connection = null;
         Volatile.Write(ref _sentAtMs, long.MaxValue);
+    }
+
+    private async Task AskDateAsync(KafkaConnection connection)
+    {
+        Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
+        var (me, dateMs) = (host.Settings.BrokerId, host.Clock.WallMs);
+        FetchRequest request = new() { ReplicaId = me, Replica = new() { ReplicaId = me }, ClockMs = dateMs };
+        using var response = await connection.Send(Apis.Fetch, request).ConfigureAwait(false);
+        Volatile.Write(ref _sentAtMs, long.MaxValue);
+        host.Clocks.Note(leader, response.ClockMs);
     }
 
     private async Task AskEpochEndsAsync(KafkaConnection connection)

@@ -59,7 +59,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>Contains the end offset, the size and the age of each segment. Retention and compaction use this
     /// data.</summary>
     public IReadOnlyList<SegmentShape> Shapes =>
-        [.. _segments.Select(one => new SegmentShape(one.NextOffset, one.Size, one.AgedFromMs(_clock.WallMs)))];
+        [.. _segments.Select(one => new SegmentShape(one.NextOffset, one.Size, one.AgedFromMs(_clock)))];
 
     public int SegmentCount => _segments.Count;
 

@@ -16,6 +16,7 @@ public sealed class Segment : IDisposable
     private bool _isPreallocated;
     private long _reservedUpTo;
     private long? _writtenMs;           // null after a change of the log file
+    private long? _seenInFutureMs;      // by the monotonic clock
 
     private Segment(IDisk disk, string folder, long baseOffset, bool create, IFile? standIn = null)
     {
@@ -115,12 +116,16 @@ public sealed class Segment : IDisposable
 
     /// <summary>Returns the time of the last append, or −1 if the segment is empty. A later timestamp that has passed
     /// counts instead, because the machine's date may have been behind when the file was written.</summary>
+    /// <remarks>If the append seems to lie in the future, either its date or today's is wrong. The segment's age is
+    /// then the time since that was noticed, which needs no date.</remarks>
     [Rule("LOG-RETAIN-4")]
-    internal long AgedFromMs(long nowMs)
+    internal long AgedFromMs(IClock clock)
     {
         if (Size == 0) return -1;
-        if (WrittenMs > nowMs) WrittenMs = nowMs;       // The date was ahead then.
-        return MaxTimestamp <= nowMs ? Math.Max(WrittenMs, MaxTimestamp) : WrittenMs;
+        var dateMs = clock.WallMs;
+        _seenInFutureMs = WrittenMs > dateMs ? _seenInFutureMs ?? clock.NowMs : null;
+        var writtenMs = dateMs - (clock.NowMs - _seenInFutureMs) ?? WrittenMs;
+        return MaxTimestamp <= dateMs ? Math.Max(writtenMs, MaxTimestamp) : writtenMs;
     }
 
     /// <summary>Sets the time of the last append.</summary>

@@ -40,6 +40,9 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>Whether to simulate a full disk whenever a broker writes a compacted segment.</summary>
     public bool HasNoRoomToCompact { get; set; }
 
+    /// <summary>The brokers that find their disk full when they start.</summary>
+    public HashSet<int> FullDisks { get; } = [];
+
     /// <summary>Brokers hold back their background log flushes until this task completes. Set this property before
     /// starting the brokers.</summary>
     public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
@@ -176,9 +179,11 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
                 var second = new FaultyDisk(_second) { BeforeUse = (verb, path) => before(Self.Value, verb, path) };
                 found.Add(new(new WatchedDisk(second)));
             }
-            var folders = LogFolders.Open(
-                found, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot", Logged, []);
+            var folders = LogFolders.Open(found, all.OwnClocks.GetValueOrDefault(Self.Value, SystemClock.Instance),
+                topic => LogSettings.Of(ConfigOf(topic)), "this boot", Logged, []);
             Folder = folders.All[0];
+            if (all.FullDisks.Contains(Self.Value))
+                Folder.Reserve = new(new FaultyDisk(_disk) { Space = (1 << 20, 0) });
             var clock = all.OwnClocks.GetValueOrDefault(settings.BrokerId, all.Clock);
             Partitions = new(settings, folders, this, clock, Logged, (_, _) => [], null);
             var memory = new ClientMemory(256 * 1024 * 1024, "the limit", SystemClock.Instance, Logged);

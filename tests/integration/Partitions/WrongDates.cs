@@ -24,16 +24,16 @@ public sealed class WrongDates : IAsyncDisposable
     [Fact, Trait("Rule", "LOG-RETAIN-5")]
     public async Task Retention_deletes_nothing_until_a_second_broker_has_reached_the_date()
     {
-        _clocks[1].AheadMs = 30 * DayMs;
         await Start(Replicas);
         await Write(NowMs);
+        _clocks[1].AheadMs = 30 * DayMs;
         Assert.Equal(0, await StartAfterRetention(1));
 
         _clocks[2].AheadMs = 30 * DayMs;
         await Write(NowMs);
         await Write(NowMs);
 
-        Assert.Equal(3, await StartAfterRetention(1));
+        Assert.Equal(1, await StartAfterRetention(1));
     }
 
     [Fact, Trait("Rule", "LOG-RETAIN-5")]
@@ -77,9 +77,42 @@ public sealed class WrongDates : IAsyncDisposable
         await Until(() => _all.Brokers[1].ReplicaOf(T0).HighWatermark == 1);
         Assert.Equal(0, await StartAfterRetention(1));
 
-        _clocks[1].AheadMs = 8 * DayMs;
+        _clocks[1].PassedMs = 8 * DayMs;
 
         Assert.Equal(1, await StartAfterRetention(1));
+    }
+
+    [Fact, Trait("Rule", "LOG-RETAIN-4")]
+    public async Task A_date_that_is_behind_for_a_while_ages_no_segment()
+    {
+        _all.OwnClocks[1] = _clocks[1];
+        _all.Start(1);
+        await _all.SetLeader(T0, leader: 1, epoch: 0, isr: [1], replicas: [1]);
+        await Write(0);
+
+        foreach (var days in (int[])[-30, -1, 0])
+        {
+            _clocks[1].AheadMs = days * DayMs;
+            Assert.Equal(0, await StartAfterRetention(1));
+        }
+    }
+
+    [Theory, InlineData(0, 0), InlineData(30, 1), Trait("Rule", "LOG-RETAIN-5")]
+    public async Task A_follower_with_a_full_disk_deletes_only_what_is_old_by_its_leader_s_date(int days, long start)
+    {
+        await Start(1, 2);
+        await Write(NowMs);
+        await Until(() => _all.Brokers[2].ReplicaOf(T0).HighWatermark == 1);
+        await _all.StopAsync(2, cleanly: true);
+        (_clocks[1].AheadMs, _clocks[2].AheadMs) = (days * DayMs, 30 * DayMs);
+        _all.FullDisks.Add(2);
+        var full = _all.Start(2);
+        await _all.SetLeader(T0, leader: 1, epoch: 1, isr: [1], Replicas);
+
+        Assert.InRange(await StartAfterRetention(2), 0, start);
+        await Until(() => full.Partitions.Clocks.AheadMs is not null);
+
+        Assert.Equal(start, await StartAfterRetention(2));
     }
 
     [Fact]
@@ -136,11 +169,13 @@ public sealed class WrongDates : IAsyncDisposable
     {
         public long AheadMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-        public long NowMs => SystemClock.Instance.NowMs;
+        public long PassedMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-        public long NowUs => SystemClock.Instance.NowUs;
+        public long NowMs => SystemClock.Instance.NowMs + PassedMs;
 
-        public long WallMs => SystemClock.Instance.WallMs + AheadMs;
+        public long NowUs => SystemClock.Instance.NowUs + PassedMs * 1000;
+
+        public long WallMs => SystemClock.Instance.WallMs + AheadMs + PassedMs;
 
         public Task Delay(long ms, CancellationToken cancellation) => SystemClock.Instance.Delay(ms, cancellation);
     }
