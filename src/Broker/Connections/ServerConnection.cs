@@ -207,10 +207,10 @@ public sealed class ServerConnection(
 
     private void Begin(Reply reply)
     {
+        _budget.Take(reply.Bytes);
         if (reply.Weight > 0) Share.Take(reply.Weight);
         if (reply.Request is { } request && !PipelinedRequestGate.IsReadOnly(reply.Api.Key))
             reply = reply with { Response = Handle(reply, request) };
-        _budget.Take(reply.Bytes);
         _replies.Post(reply);
     }
 

@@ -18,6 +18,7 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
     private readonly KafkaServer _server;
     private readonly int _port;
     private readonly TaskCompletionSource<Message?> _late = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _joining = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IdleConnections()
     {
@@ -32,7 +33,7 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
     ValueTask<Message?> IRequestHandler.Handle(Api api, Message request, Caller caller) => request switch
     {
         ApiVersionsRequest => new(ApiVersionsAnswer.All()),
-        JoinGroupRequest => new(_late.Task),
+        JoinGroupRequest => new(AnswerLate()),
         _ => new(new MetadataResponse()),
     };
 
@@ -43,6 +44,7 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
         using var busy = await ConnectAsync();
         using var waiting = await ConnectAsync();
         var response = waiting.Send(Apis.JoinGroup, new());
+        await _joining.Task;
         var began = _clock.NowMs;
         while (!idle.Closed.IsCompleted)
         {
@@ -74,6 +76,12 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
         });
 
         await Assert.ThrowsAsync<IOException>(() => sent);
+    }
+
+    private Task<Message?> AnswerLate()
+    {
+        _joining.TrySetResult();
+        return _late.Task;
     }
 
     private Task<KafkaConnection> ConnectAsync() =>
