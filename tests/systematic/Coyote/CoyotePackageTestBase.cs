@@ -54,6 +54,8 @@ public abstract class CoyotePackageTestBase : IDisposable
             // A reused MSBuild node would outlive the build and keep its output pipe open.
             Environment = { ["MSBUILDDISABLENODEREUSE"] = "1", ["DOTNET_CLI_UI_LANGUAGE"] = "en" },
         };
+        // These processes have a low priority, and by default VSTest gives its host only 90 seconds to start.
+        start.Environment["VSTEST_CONNECTION_TIMEOUT"] = "1200";
         foreach (var (name, value) in _properties) start.Environment[name] = value;
         using var dotnet = Process.Start(start)!;
         var output = await Task.WhenAll(dotnet.StandardOutput.ReadToEndAsync(), dotnet.StandardError.ReadToEndAsync());

@@ -58,7 +58,7 @@ public sealed class PackageTests : CoyotePackageTestBase
         Assert.True(xunit3 || File.Exists(Path.Combine(marked, "bin/Debug/net11.0/exited")), "ProcessExit has hung");
 
         var replayed = await Dotnet(marked, Regex.Match(output, "dotnet (test -e .*lost_update\")").Groups[1].Value);
-        Assert.Matches("Failed: +1, Passed: +0", replayed);
+        Assert.True(Regex.IsMatch(replayed, "Failed: +1, Passed: +0"), replayed);
         Assert.Matches("COYOTE1: .*AsParallel", await Dotnet(marked, "test --no-build --filter torn_down"));
     }
 

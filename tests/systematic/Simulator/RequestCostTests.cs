@@ -44,6 +44,7 @@ public class RequestCostTests
         "Produce (first)" => 3 * (1 + 5),
         "Produce (to a new leader)" => 2 * (1 + 2),
         "Produce" or "Produce (verified)" or "Produce (adding)" or "EndTxn (abort)" or "EndTxn (commit)" => 3,
+        "InitProducerId (one for each open transaction)" => 3,      // Each aborts, like an EndTxn.
         _ => 0,
     };
 
