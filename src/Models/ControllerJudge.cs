@@ -142,7 +142,9 @@ internal static class ControllerJudge
         ControllerState was, ControllerState s, Input input, BrokerId broker, PartitionId id) =>
         s.Brokers.TryGetValue(broker, out var registered) && MayHaveLost(registered, id)
         || (input is Found || was.Phase == ControllerPhase.Loading) && Controller.IsKafka(s, broker)
-        || input is Answered m && m.Broker == broker && m.Partitions.Contains(new(id, ErrorCode.KafkaStorageError))
+        || input is Answered m && m.Broker == broker
+            && m.Partitions.Any(answer => answer.Partition == id
+                && answer is { Error: ErrorCode.KafkaStorageError, Folder: FolderState.Working })
         || input is Answered any && any.Partitions.Any(
             answer => answer.Partition == id && Controller.ShowsRestore(answer, was.Partitions.GetValueOrDefault(id)));
 
