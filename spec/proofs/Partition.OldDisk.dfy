@@ -123,9 +123,35 @@ module PartitionOldDisk {
       reveal IsGuarded;
       assert forall b {:trigger y.At(b)} :: y.At(b).isSuspect ==> x.At(b).isSuspect || b in y.audit.harmed;
       assert forall k | WasSound(x, o, k) :: WasSound(y, o, k);
+      NodesKeepGuard(x, y, o);
     case Lands(w) => LandingKeepsGuard(x, w, o);
     case Decides(known, d) =>
       if d.Write? { WriteKeepsGuard(x, y, known, d, o); } else { OrderKeepsGuard(x, y, known, d, o); }
+  }
+
+  // A step that leaves the store and the history as they are.
+  lemma NodesKeepGuard(x: Cluster, y: Cluster, o: int)
+    requires IsGuarded(x, o) && x.audit.harmed <= y.audit.harmed && y.copies == x.copies
+    requires y.store == x.store && y.terms == x.terms && y.receipts == x.receipts && y.writes == x.writes
+    requires forall b {:trigger y.At(b)} :: y.At(b).isSuspect ==> x.At(b).isSuspect || b in y.audit.harmed
+    requires forall r | r in y.resorts && r !in x.resorts ::
+               r.0 == o && o in y.audit.harmed && !IsTrustedIn(x.store, o, r.1)
+    requires forall e {:trigger WasSound(x, o, e)} | WasSound(x, o, e) :: WasSound(y, o, e)
+    ensures IsGuarded(y, o)
+  {
+    hide WasSound, Joined, Trusted, Leads;
+    var k :| k in x.store.ever && |k.electable| >= x.copies;
+    assert k in y.store.ever && |k.electable| >= y.copies;
+    forall e | e in y.store.last && o in Trusted(y.store.last[e]) && !Joined(y.terms, y.receipts, o, e)
+      ensures IsTrustedIn(y.store, o, e) && (e == 0 || WasSound(y, o, e - 1))
+    {
+      assert IsTrustedIn(x.store, o, e);
+    }
+    assert ChainOk(y, o);
+    if y.resorts != {} {
+      var r :| r in y.resorts;
+      assert r in x.resorts ==> x.resorts != {};
+    }
   }
 
   lemma ActionKeepsGuard(x: Cluster, y: Cluster, b: int, a: Action, to: int, value: int, o: int)
@@ -215,6 +241,7 @@ module PartitionOldDisk {
     }
     assert forall b {:trigger y.At(b)} :: y.At(b).isSuspect ==> x.At(b).isSuspect;
     assert forall e | WasSound(x, o, e) :: WasSound(y, o, e);
+    NodesKeepGuard(x, y, o);
   }
 
   // A write that the controller may make, without a gamble.
