@@ -142,15 +142,26 @@ module PartitionOldDisk {
     hide WasSound, Joined, Trusted, Leads;
     var k :| k in x.store.ever && |k.electable| >= x.copies;
     assert k in y.store.ever && |k.electable| >= y.copies;
+    ChainStays(x, y, o);
+    if y.resorts != {} {
+      var r :| r in y.resorts;
+      assert r in x.resorts ==> x.resorts != {};
+    }
+  }
+
+  lemma ChainStays(x: Cluster, y: Cluster, o: int)
+    requires ChainOk(x, o) && y.store == x.store
+    requires forall e | Joined(x.terms, x.receipts, o, e) :: Joined(y.terms, y.receipts, o, e)
+    requires forall e {:trigger WasSound(x, o, e)} | WasSound(x, o, e) :: WasSound(y, o, e)
+    requires forall w | w in y.writes && w !in x.writes && w.version == x.store.now.version && o in Trusted(w.next) ::
+               o in Trusted(x.store.now) || Joined(x.terms, x.receipts, o, x.store.now.epoch)
+    ensures ChainOk(y, o)
+  {
+    hide WasSound, Joined, Trusted;
     forall e | e in y.store.last && o in Trusted(y.store.last[e]) && !Joined(y.terms, y.receipts, o, e)
       ensures IsTrustedIn(y.store, o, e) && (e == 0 || WasSound(y, o, e - 1))
     {
       assert IsTrustedIn(x.store, o, e);
-    }
-    assert ChainOk(y, o);
-    if y.resorts != {} {
-      var r :| r in y.resorts;
-      assert r in x.resorts ==> x.resorts != {};
     }
   }
 
@@ -167,7 +178,7 @@ module PartitionOldDisk {
     StaysJoined(x.terms, y.terms, x.receipts, y.receipts);
     assert forall e | e in x.terms :: e in y.terms && y.terms[e].isResort == x.terms[e].isResort by { reveal Grows; }
     assert x.At(o).reached <= y.At(o).reached;
-    assert ChainOk(y, o);
+    ChainStays(x, y, o);
   }
 
   lemma {:isolate_assertions} ActionAddsToHistory(
@@ -276,6 +287,7 @@ module PartitionOldDisk {
     assert forall e | e in x.terms :: e in z.terms && z.terms[e].isResort == x.terms[e].isResort by { reveal Grows; }
     assert forall b {:trigger z.At(b)} :: z.At(b) == x.At(b);
     assert forall e | WasSound(x, o, e) :: WasSound(z, o, e);
+    ChainStays(x, z, o);
   }
 
   lemma EpochKeepsGuard(x: Cluster, y: Cluster, k: Stored, o: int)
@@ -295,6 +307,11 @@ module PartitionOldDisk {
     assert forall e | e <= x.store.now.epoch && WasSound(x, o, e) :: WasSound(y, o, e);
     assert forall r | r in x.resorts :: !IsTrustedIn(y.store, o, r.1);
     assert k.epoch !in x.store.last && y.store.now in y.store.ever;
+    forall e | e in y.store.last && o in Trusted(y.store.last[e]) && !Joined(y.terms, y.receipts, o, e)
+      ensures IsTrustedIn(y.store, o, e) && (e == 0 || WasSound(y, o, e - 1))
+    {
+      assert IsTrustedIn(x.store, o, e);
+    }
     assert ChainOk(y, o);
   }
 
