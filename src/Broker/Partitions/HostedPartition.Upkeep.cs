@@ -65,7 +65,7 @@ public sealed partial class HostedPartition
         if (IsParked || (State.Lead is null && !IsDiskFull)) return;
         if (!log.Settings.Deletes) return;
         var (before, nowMs) = (State.Log.Start, ConfirmedNowMs());
-        if (nowMs is null && State.Partition?.Leader is { Value: >= 0 } leader && leader != host.Replica.Me)
+        if (State.Partition?.Leader is { Value: >= 0 } leader && leader != host.Replica.Me)
             host.FetcherOf(leader).AskDate();
         var start = StartAt(nowMs);
         if (nowMs is null && !_hasWarnedOfClock && StartAt(host.Clock.WallMs) > start)

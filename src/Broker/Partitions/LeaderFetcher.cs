@@ -60,7 +60,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // A new connection must resend all partitions. So with many, every poll is short.
     private const int ManyPartitions = 1000, WaitOfManyMs = 100;
     private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
-    private const int QuietMs = 1000;
+    private const int QuietMs = 1000, NoSession = -1;
 
     private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
@@ -123,7 +123,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _storing.Remove(partition.Id);
     }
 
-    /// <summary>Learns the leader's date from a fetch of no partition, for a follower that has no room to fetch.
+    /// <summary>Exchanges dates with the leader in a fetch of no partition, for a follower that has no room to fetch.
     /// </summary>
     [Rule("LOG-RETAIN-5")]
     internal void AskDate()
@@ -227,8 +227,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private async Task AskDateAsync(KafkaConnection connection)
     {
         Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
-        var (me, dateMs) = (host.Settings.BrokerId, host.Clock.WallMs);
-        FetchRequest request = new() { ReplicaId = me, Replica = new() { ReplicaId = me }, ClockMs = dateMs };
+        var request = new FollowerSession().NextRequest(host.Settings, cluster.RoleEpoch, [], maxWaitMs: 0);
+        (request.SessionEpoch, request.ClockMs) = (NoSession, host.Clock.WallMs);
         using var response = await connection.Send(Apis.Fetch, request).ConfigureAwait(false);
         Volatile.Write(ref _sentAtMs, long.MaxValue);
         host.Clocks.Note(leader, response.ClockMs);

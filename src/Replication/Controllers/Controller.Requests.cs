@@ -252,12 +252,13 @@ public partial class Controller
     {
         foreach (var answer in m.Partitions)
         {
-            if (answer is not (var id, ErrorCode.KafkaStorageError) { Folder: FolderState.Working }) continue;
+            if (answer is not (var id, ErrorCode.KafkaStorageError)) continue;
             if (!s.Partitions.TryGetValue(id, out var view) || view.State is not { } state) continue;
             var next = view.IsWriting ? StateInFlight(s, id) ?? state : state;
             var eligible = next.Isr.Union(next.Elr).Except(view.Suspects);
             var reusesEpoch = next.Leader == m.Broker && answer.Extent?.KnownEpoch == next.LeaderEpoch;
-            if (!eligible.Contains(m.Broker) || (eligible.Count == 1 && !reusesEpoch)) continue;
+            if (!eligible.Contains(m.Broker)) continue;
+            if (eligible.Count == 1 ? !reusesEpoch : answer.Folder != FolderState.Working) continue;
             var marked = eligible.Count == 1 ? view with { NeedsNewEpoch = true }
                 : view with { Suspects = view.Suspects.Add(m.Broker), Lost = view.Lost.Add(m.Broker) };
             s = s with { Partitions = s.Partitions.SetItem(id, marked), ToCheck = s.ToCheck.Add(id) };

@@ -115,6 +115,28 @@ public sealed class WrongDates : IAsyncDisposable
         Assert.Equal(start, await StartAfterRetention(2));
     }
 
+    [Fact, Trait("Rule", "LOG-RETAIN-5")]
+    public async Task A_restarted_leader_learns_the_date_from_a_follower_with_a_full_disk()
+    {
+        _all.FullDisks.UnionWith([1, 2]);
+        _all.Start(1);
+        _all.Start(2);
+        await _all.SetLeader(T0, leader: 1, epoch: 0, isr: [1], Replicas);
+        await Until(() => KnowsDate(2));
+        await _all.StopAsync(1, cleanly: true);
+
+        _all.Start(1);
+        await _all.SetLeader(T0, leader: 1, epoch: 1, isr: [1], Replicas);
+
+        await Until(() => KnowsDate(1));
+
+        bool KnowsDate(int broker)
+        {
+            _ = _all.Brokers[2].Partitions.ApplyRetentionAsync();
+            return _all.Brokers[broker].Partitions.Clocks.AheadMs is not null;
+        }
+    }
+
     [Fact]
     public async Task A_timestamp_over_an_hour_ahead_is_refused_by_default()
     {
