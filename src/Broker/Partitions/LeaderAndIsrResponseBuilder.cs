@@ -34,7 +34,7 @@ internal sealed class LeaderAndIsrResponseBuilder(HostedPartitions host, LogFold
     public LeaderAndIsrResponse ResponseWith(PartitionError[] partitions) =>
         new() { Partitions = partitions, Logs = [.. _logs], Folders = [.. _folders] };
 
-    [Rule("CTRL-LEAD-11"), Rule("CTRL-DISK-3"), Rule("CTRL-REBOOT-3")]
+    [Rule("CTRL-LEAD-11"), Rule("CTRL-DISK-3")]
     private static bool NeedsLog(ErrorCode result, HostedPartition partition) =>
         (result is ErrorCode.StaleControllerEpoch or ErrorCode.KafkaStorageError
             && partition.Log.TopicId == partition.CommandedId.ToTopicUuid())

@@ -60,7 +60,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // A new connection must resend all partitions. So with many, every poll is short.
     private const int ManyPartitions = 1000, WaitOfManyMs = 100;
     private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
-    private const int QuietMs = 1000, NoSession = -1;
+    private const int QuietMs = 1000;
 
     private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
@@ -228,7 +228,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     {
         Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
         var request = new FollowerSession().NextRequest(host.Settings, cluster.RoleEpoch, [], maxWaitMs: 0);
-        (request.SessionEpoch, request.ClockMs) = (NoSession, host.Clock.WallMs);
+        (request.SessionEpoch, request.ClockMs) = (FetchRules.FinalEpoch, host.Clock.WallMs);
         using var response = await connection.Send(Apis.Fetch, request).ConfigureAwait(false);
         Volatile.Write(ref _sentAtMs, long.MaxValue);
         host.Clocks.Note(leader, response.ClockMs);

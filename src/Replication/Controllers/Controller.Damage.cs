@@ -12,11 +12,13 @@ public partial class Controller
     private const int MaxMissedEpochs = 10_000;
 
     /// <summary>Returns whether a replica's response shows that ZooKeeper was restored from a backup: the replica has
-    /// refused a command, and knows a later leader epoch than the stored one.</summary>
+    /// refused a command, and knows a later leader epoch than the stored one, or may not lead in that one again.
+    /// </summary>
     [Rule("CTRL-DISK-3")]
     internal static bool ShowsRestore(PartitionAnswer answer, PartitionView? view) =>
         answer.Error != ErrorCode.None
-        && (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is > 0 and <= MaxMissedEpochs;
+        && (long?)answer.Extent?.KnownEpoch.Value - view?.State?.LeaderEpoch.Value is <= MaxMissedEpochs and var ahead
+        && (ahead > 0 || (ahead == 0 && answer.Error == ErrorCode.KafkaStorageError));
 
     private Step NoteLogs(ControllerState s, LeaderAndIsr sent, Answered m) =>
         NoteExtents(DistrustRestored(s, m), sent, m);

@@ -245,22 +245,19 @@ public partial class Controller
         Done(Post(s, broker, outbox => outbox with { IsBackingOff = false }));
 
     /// <summary>Handles a broker's response to LeaderAndIsr. If a replica reports a storage error, the controller stops
-    /// counting it as in sync or as eligible to lead. The last such replica stays, and gets a new leader epoch if it
-    /// refuses to lead in one that it has entered before.</summary>
+    /// counting it as in sync or as eligible to lead. The controller makes an exception if no other replica is in sync
+    /// or eligible.</summary>
     [Rule("CTRL-REBOOT-3")]
     protected virtual ControllerState AfterLeaderAndIsr(ControllerState s, Answered m)
     {
         foreach (var answer in m.Partitions)
         {
-            if (answer is not (var id, ErrorCode.KafkaStorageError)) continue;
+            if (answer is not (var id, ErrorCode.KafkaStorageError) { Folder: FolderState.Working }) continue;
             if (!s.Partitions.TryGetValue(id, out var view) || view.State is not { } state) continue;
             var next = view.IsWriting ? StateInFlight(s, id) ?? state : state;
             var eligible = next.Isr.Union(next.Elr).Except(view.Suspects);
-            var reusesEpoch = next.Leader == m.Broker && answer.Extent?.KnownEpoch == next.LeaderEpoch;
-            if (!eligible.Contains(m.Broker)) continue;
-            if (eligible.Count == 1 ? !reusesEpoch : answer.Folder != FolderState.Working) continue;
-            var marked = eligible.Count == 1 ? view with { NeedsNewEpoch = true }
-                : view with { Suspects = view.Suspects.Add(m.Broker), Lost = view.Lost.Add(m.Broker) };
+            if (!eligible.Contains(m.Broker) || eligible.Count == 1) continue;
+            var marked = view with { Suspects = view.Suspects.Add(m.Broker), Lost = view.Lost.Add(m.Broker) };
             s = s with { Partitions = s.Partitions.SetItem(id, marked), ToCheck = s.ToCheck.Add(id) };
         }
         return s;

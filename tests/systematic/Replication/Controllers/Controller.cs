@@ -468,30 +468,6 @@ public partial class ControllerTests
         Assert.Equal([Three], cluster.StateOf("t")!.Isr.Union(cluster.StateOf("t")!.Elr));
     }
 
-    [Theory, Trait("Rule", "CTRL-REBOOT-3")]
-    [InlineData(1, 0, 3, 1), InlineData(1, 1, 3, 0), InlineData(2, 0, 2, 1), InlineData(1, 0, 3, 1, true)]
-    public void The_last_replica_gets_a_new_epoch_if_it_refuses_to_lead_in_one_that_it_knows(
-        int minInSync, int behind, int leader, int added, bool isFull = false)
-    {
-        var cluster = Started();
-        var settings = MinIsrTwo.SetItem("min.insync.replicas", $"{minInSync}");
-        Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("t", settings, 3, 2)).Error);
-        var controller = cluster.Active;
-        cluster.Take(controller, true, new ControlledShutdown(new(50), Two, cluster.Nodes[Two].Registration.Epoch));
-        while (!controller.Sent.TryGetValue(Three, out var sent) || sent.Request is not LeaderAndIsr)
-            Assert.True(cluster.Step());
-        var epoch = cluster.StateOf("t")!.LeaderEpoch.Value;
-        LogExtent log = new(0, 0, Reference.Replication.Replicas.LeaderEpochs.Empty, 0, false, new(epoch - behind));
-        var folder = isFull ? FolderState.Full : FolderState.Working;
-
-        cluster.Take(controller, true, new Answered(Three, cluster.Nodes[Three].Registration.Epoch, ErrorCode.None,
-            [new(new("t", 0), ErrorCode.KafkaStorageError) { Extent = log, Folder = folder }]));
-        cluster.Run();
-
-        var state = cluster.StateOf("t")!;
-        Assert.Equal((leader, epoch + added), (state.Leader.Value, state.LeaderEpoch.Value));
-    }
-
     // — leaders —
 
     [Fact, Trait("Rule", "CTRL-LEAD-2")]
