@@ -104,13 +104,9 @@ public sealed partial class HostedPartition
     private void RunSetAside(SetAside e)
     {
         var aside = Worker.Folder.SetAside;
-        InBackground(log => aside.Add(id, log, e.From), files =>
-        {
-            var what = $"{id}: the leader lacks committed records from offset {e.From} on, so this replica cuts them. "
-                + $"They stay in {string.Join(", ", files)}, which dump-log reads";
-            if (log.Settings.Compacts) host.LogWarning($"{what}. Compaction may merely have replaced them there");
-            else host.LogError(what);
-        });
+        InBackground(log => aside.Add(id, log, e.From), files => host.LogError(
+            $"{id}: the leader lacks committed records from offset {e.From} on, so this replica cuts them. "
+            + $"They stay in {string.Join(", ", files)}, which dump-log reads"));
     }
 
     private void RunTruncate(Truncate e)

@@ -36,6 +36,9 @@ public sealed class LogCompaction(
     /// <summary>Whether the last batches of expired producers may go.</summary>
     internal bool ForgetsProducers { get; init; } = true;
 
+    /// <summary>The offsets at which the log's leader epochs start.</summary>
+    internal HashSet<long> EpochStarts { get; init; } = [];
+
     /// <summary>The offset after the last tombstone, marker or batch of an expired producer that is gone, or 0.
     /// </summary>
     internal long ForgottenBelow { get; private set; }
@@ -152,7 +155,8 @@ public sealed class LogCompaction(
     /// <summary>Compacts one segment by copying the records that must be kept to <c>output</c>. Returns whether any
     /// record or empty batch was dropped.</summary>
     /// <remarks>The new file's last batch stays even without records, because it shows where the file ends. Each
-    /// producer's last batches and last marker stay too, so that a new replica learns its numbers and epochs.</remarks>
+    /// producer's last batches and last marker stay too, so that a new replica learns its numbers and epochs. So does
+    /// the last batch of each leader epoch, from which that replica learns where the epoch ends.</remarks>
     [Rule("LOG-COMPACT-4")]
     private bool Rewrite(Segment segment, CompactionOutput output, long tombstonesBelow)
     {
@@ -162,7 +166,8 @@ public sealed class LogCompaction(
         {
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
-            var (isLast, mustStay) = (scanner.LastOffset == segment.NextOffset - 1, IsLastOfProducer(batch));
+            var isLast = scanner.LastOffset == segment.NextOffset - 1;
+            var mustStay = IsLastOfProducer(batch) || EpochStarts.Contains(batch.NextOffset);
             _emptyEnd = null;
             if (batch.IsControl)
             {

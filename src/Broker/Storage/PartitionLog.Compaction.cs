@@ -36,6 +36,7 @@ public sealed partial class PartitionLog
             Latest = new(bufferBytes),
             Transactions = new(mayForget ? rules : null, Aborted, Producers.Known, nowMs, keptMs),
             ForgetsProducers = mayForget,
+            EpochStarts = [.. Epochs.Entries.Select(entry => entry.StartOffset)],
         };
         return Task.Run(() =>
         {

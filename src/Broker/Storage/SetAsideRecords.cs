@@ -11,10 +11,6 @@ internal sealed class SetAsideRecords(IDisk disk)
 {
     public const string Suffix = ".set-aside";
 
-    /// <summary>Marks a compacted log's files. Its leader may only have copied a log in which compaction had removed
-    /// the end of a leader epoch, which looks the same as a loss. No topic's name has a plus.</summary>
-    private const string MaybeSuperseded = "+compacted";
-
     private const int CopyBytes = 1 << 20;
 
     private const string Unfinished = ".set-part";
@@ -22,8 +18,7 @@ internal sealed class SetAsideRecords(IDisk disk)
     private ImmutableList<string> _names = Survey(disk);
 
     /// <summary>A message for the operator, or null if there is no such file.</summary>
-    public string? Trouble => Volatile.Read(ref _names)
-        .Find(name => !name.Contains(MaybeSuperseded, StringComparison.Ordinal) && disk.Exists(name)) is { } name
+    public string? Trouble => Volatile.Read(ref _names).Find(disk.Exists) is { } name
         ? $"{LogFiles.Shown(disk, name)} has committed records that the leader of their partition lacks. Read it with "
             + "dump-log, and move it out of log.dirs"
         : null;
@@ -45,8 +40,7 @@ internal sealed class SetAsideRecords(IDisk disk)
     /// <summary>Copies a log's records from an offset on, and returns the paths once the files are on disk.</summary>
     public List<string> Add(PartitionId partition, PartitionLog log, long from)
     {
-        List<string> names = [.. SegmentsFrom(log, from)
-            .Select(segment => Copy(partition, segment, from, log.Settings.Compacts ? MaybeSuperseded : ""))];
+        List<string> names = [.. SegmentsFrom(log, from).Select(segment => Copy(partition, segment, from))];
         disk.FlushFolder("");
         ImmutableInterlocked.Update(ref _names, all => all.AddRange(names));
         return names.ConvertAll(name => LogFiles.Shown(disk, name));
@@ -66,10 +60,10 @@ internal sealed class SetAsideRecords(IDisk disk)
     private static int StartIn(Segment segment, long from) =>
         from > segment.BaseOffset ? segment.Find(from).Position : 0;
 
-    private string Copy(PartitionId partition, Segment segment, long from, string kind)
+    private string Copy(PartitionId partition, Segment segment, long from)
     {
         var first = Math.Max(from, segment.BaseOffset);
-        var name = LogFiles.NameAside(partition, $"{kind}.{first.ToString(CultureInfo.InvariantCulture)}{Suffix}");
+        var name = LogFiles.NameAside(partition, $".{first.ToString(CultureInfo.InvariantCulture)}{Suffix}");
         var unfinished = Path.ChangeExtension(name, Unfinished);
         Write(unfinished, segment, StartIn(segment, from));
         disk.Rename(unfinished, name);

@@ -91,6 +91,28 @@ public sealed class ReturningReplicas : IAsyncLifetime
         Assert.False(returned.ReadInLoop(T0, _ => returned.Logged.Any(line => line.Contains("copies the leader's"))));
     }
 
+    [Fact, Trait("Rule", "LOG-COMPACT-4")]
+    public async Task A_leader_that_has_copied_a_compacted_log_knows_where_each_leader_epoch_ends()
+    {
+        foreach (var key in (string[])["a", "b", "key"]) await Write(key, "first");
+        await Until(() => _all.Brokers[3].ReadInLoop(T0, p => p.State.HighWatermark) == 3);
+        await Leave();
+        await Write("key", "second");
+        await FillUntil(() => KeysOf(1).Count(key => key == "key") == 1);
+        await _all.StopAsync(2, cleanly: true);
+        Directory.Delete(_all.FolderOf(2), recursive: true);
+        _all.Start(2);
+        await _all.SetLeader(T0, leader: 1, ++_epoch, isr: [1], Replicas);
+        await Until(() => _all.StateOf(T0).Isr.Count == 2);
+
+        _all.Start(3);
+        await _all.SetLeader(T0, leader: 2, ++_epoch, Others, Replicas);
+
+        await Until(() => _all.StateOf(T0).Isr.Count == 3);
+        var returned = _all.Brokers[3];
+        Assert.False(returned.ReadInLoop(T0, _ => returned.Logged.Any(line => line.Contains("aside"))));
+    }
+
     [Theory, InlineData("compact"), InlineData("delete")]
     public async Task A_replica_keeps_the_only_copy_of_what_its_leader_has_lost(string policy)
     {
