@@ -34,6 +34,11 @@ internal static class ProvedModels
         Step<Zab.NodeState, Zab.Effect> step, ImmutableArray<string> checks) =>
         OperatingSystem.IsBrowser() || !IsChecked(core, checks) ? null : ZabJudge.Refuses(core, before, input, step);
 
+    /// <summary>Checks only the gaps that a follower copies, for simulations that skip steps of replication.</summary>
+    public static Refusal? RefusesCopy(Replica core, ReplicaState before, ReplicaInput input,
+        Step<ReplicaState, ReplicaEffect> step, ImmutableArray<string> checks) =>
+        OperatingSystem.IsBrowser() || !IsChecked(core, checks) ? null : CompactionJudge.Refuses(before, input, step);
+
     /// <summary>Three cores take part in a transaction.</summary>
     private static Refusal? OfTransactions<TState, TInput, TEffect>(
         TState before, TInput input, Step<TState, TEffect> step) => (before, input, step) switch
@@ -55,7 +60,7 @@ internal static class ProvedModels
                 ZabJudge.Refuses(c, s, i, taken)
                     ?? (HasDuties(c, checks) ? FailoverJudge.Refuses(c, s, i, taken) : null),
             (Replica c, ReplicaState s, ReplicaInput i, Step<ReplicaState, ReplicaEffect> taken) =>
-                PartitionJudge.Refuses(c, s, i, taken)
+                PartitionJudge.Refuses(c, s, i, taken) ?? CompactionJudge.Refuses(s, i, taken)
                     ?? (HasDuties(c, checks) ? ReplicaDutyJudge.Refuses(c, s, i, taken) : null),
             (Controller c, ControllerState s, Input i, Step<ControllerState, Effect> taken) =>
                 ControllerJudge.Refuses(c, s, i, taken)

@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Hosting;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 
@@ -20,7 +21,7 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
 
     public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Open(BrokerId broker, ReplicaState first)
     {
-        Assume(Assumption.NoCompaction, first.Log.IsEmpty || EntryAt(first.Log, first.Log.Start) is not null);
+        Assume(Assumption.RecordsHaveEpochs, first.Log.IsEmpty || EntryAt(first.Log, first.Log.Start) is not null);
         if (!_copies.TryGetValue(broker, out var copy)) return _copies[broker] = new(this, broker) { Last = first };
         var (last, isSuspect) = (copy.Last, copy.IsSuspect || first.MayLackRecords);
         Assume(Assumption.RestartKeepsLogStart,
@@ -125,14 +126,14 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
         }
     }
 
-    private void Add(ReplicaHistory copy, ReplicaState before, ReplicaInput input, ReplicaState now)
+    private void Add(ReplicaHistory copy, ReplicaState before, ReplicaInput input,
+        Step<ReplicaState, ReplicaEffect> step)
     {
-        copy.Last = now;
+        var now = copy.Last = step.State;
         if (now.Partition is null) return;
         var (epoch, log) = (now.EnteredEpoch.Value, now.Log);
         Assume(Assumption.CommandsAreCurrent, epoch >= copy.Reached && now.Replicas.Contains(copy.Broker));
-        if (input is FetchAnswered fetched && log.End != before.Log.End)
-            Assume(Assumption.NoCompaction, fetched.FirstGap == long.MaxValue);
+        Assume(Assumption.NoCopyAnew, !ReplicaView.CopiesAnew(input, step));
         if (input is EpochEndAnswered answered && before.Log.IsEmpty && log.End < before.Log.End)
             Assume(Assumption.EmptyFollowerAsksForItsEpoch, answered.Asked.Value >= copy.GrewIn);
         Assume(Assumption.EmptyLogsFit, now.Phase != ReplicaPhase.Fetching || !log.IsEmpty || log.End <= _lostFrom);
@@ -183,6 +184,6 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
         public int GrewIn { get; set; }
 
         public void Stepped(ReplicaState before, ReplicaInput input, in Step<ReplicaState, ReplicaEffect> step) =>
-            terms.Add(this, before, input, step.State);
+            terms.Add(this, before, input, step);
     }
 }

@@ -9,7 +9,7 @@ internal enum Assumption
 {
     DiskIsWholeOrEmpty, EmptiedServerHasAKeeper,
 
-    NoCompaction, NoDeletedTopic, RestartKeepsLogStart, RestartKeepsCommitted, RestartKeepsLeaderEpoch,
+    NoCopyAnew, RecordsHaveEpochs, NoDeletedTopic, RestartKeepsLogStart, RestartKeepsCommitted, RestartKeepsLeaderEpoch,
     RestartRaisesNoWatermark, CommandsAreCurrent, EmptyFollowerAsksForItsEpoch, EmptyLogsFit,
 }
 

@@ -33,7 +33,7 @@ internal static class CompactionWorlds
     {
         var setup = Setups[name] with { Legacy = legacy };
         return WorldEntry.Of(legacy is null ? name : $"{name}-legacy", Areas.Replicas, setup.ToString, 3,
-            v => CompactionWorld.Start(setup, v.Rules), typeof(Replica)) with
+            v => CompactionWorld.Start(setup with { Checks = v.Invariants }, v.Rules), typeof(Replica)) with
         {
             Proof = Proof.AllStates,
         };

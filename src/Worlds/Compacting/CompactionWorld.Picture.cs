@@ -27,9 +27,10 @@ internal sealed partial record CompactionWorld : IPlayable<CompactionWorld>, ICo
     public IEnumerable<RunEvent> Tell(CompactionWorld before, Move move, int number) =>
         StepComparison.Describe(before, move, this, number);
 
-    public Verdict? Explain() => Fault is not var (_, at, what) ? null : new("The replicas tell different stories.",
-        new($"The leader has committed {Words.Count(_written, "offset")}.", Node: _leader + 1),
-        new($"Yet {what}, and may lead.", Node: at + 1));
+    public Verdict? Explain() => _objection?.Verdict ?? (Fault is not var (_, at, what) ? null
+        : new("The replicas tell different stories.",
+            new($"The leader has committed {Words.Count(_written, "offset")}.", Node: _leader + 1),
+            new($"Yet {what}, and may lead.", Node: at + 1)));
 
     public Cause CauseOf(Move move) => Cause.At(move.Owner + 1, $"broker {move.Owner + 1}", move.Kind switch
     {

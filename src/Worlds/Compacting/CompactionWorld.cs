@@ -1,7 +1,9 @@
 using Reference.Checking;
 using Reference.Checking.Observed;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Compacting;
 
@@ -12,6 +14,9 @@ internal sealed record CompactionSetup(string Name, ImmutableArray<Written> Writ
 {
     /// <summary>The rules of broker 3 if it is a legacy broker, or else null.</summary>
     public CoreClass? Legacy { get; init; }
+
+    /// <summary>The invariants to check, or none for all.</summary>
+    public ImmutableArray<string> Checks { get; init; } = [];
 
     public override string ToString() => $"compaction: 3 replicas{(Legacy is null ? "" : ", one of them legacy")}, "
         + $"{Name}, 1 absence, 1 new leader, 1 restart";
@@ -39,6 +44,8 @@ internal sealed partial record CompactionWorld : IWorld<CompactionWorld>
     private ImmutableArray<Broker> _brokers;
     private int _written, _leader, _epoch = -1;
     private bool _isAbsent, _hasLeft, _hasRestarted;
+    [NotInFingerprint("a run ends when the model refuses a step")]
+    private Objection? _objection;
 
     private CompactionWorld(CompactionSetup setup, Rules rules)
     {
@@ -93,6 +100,7 @@ internal sealed partial record CompactionWorld : IWorld<CompactionWorld>
             Elect => Appoint(move.Owner),
             _ => OnRestart(move.Owner),
         };
+        if (next._objection is { } objection) return next with { Broken = objection.Broken };
         return next.Fault is var (harm, _, what)
             ? next with { Broken = ReplicasTellOneStory.Broken(harm, what).Broken }
             : next;
@@ -159,12 +167,14 @@ internal sealed partial record CompactionWorld : IWorld<CompactionWorld>
         var (leader, follower) = (world._brokers[_leader], world._brokers[at]);
         Written[] sent = [.. leader.Log.Entries.Where(entry => entry.Offset >= from).Take(1)];
         var hasGap = sent is [var first] && first.Offset > from;
-        var step = _cores[at].Take(follower.State, new FetchAnswered(epoch, from, ReplicaError.None,
+        var response = new FetchAnswered(epoch, from, ReplicaError.None,
             leader.State.HighWatermark, 0, [.. sent.Select(one => new Batch(one.Epoch, one.Offset, one.Offset))])
         {
             FirstGap = hasGap ? from : long.MaxValue,
             Horizon = leader.Horizon,
-        });
+        };
+        var step = _cores[at].Take(follower.State, response);
+        world = world.Judged(at, response, step);
         follower = follower with { State = step.State };
         if (step.Effects.Any(effect => effect is TruncateFully)) follower = follower with { Log = CompactedLog.Empty };
         if (!step.Effects.Any(effect => effect is AppendFetched)) return world.With(at, follower);
@@ -221,10 +231,15 @@ internal sealed partial record CompactionWorld : IWorld<CompactionWorld>
 
     private CompactionWorld Take(int at, ReplicaInput input)
     {
-        var state = _cores[at].Take(_brokers[at].State, input).State;
-        var log = _brokers[at].Log.Entries.RemoveAll(entry => entry.Offset >= state.Log.End);
-        return With(at, _brokers[at] with { State = state, Log = new(log) });
+        var step = _cores[at].Take(_brokers[at].State, input);
+        var log = _brokers[at].Log.Entries.RemoveAll(entry => entry.Offset >= step.State.Log.End);
+        return Judged(at, input, step).With(at, _brokers[at] with { State = step.State, Log = new(log) });
     }
+
+    private CompactionWorld Judged(int at, ReplicaInput input, Step<ReplicaState, ReplicaEffect> step) =>
+        ProvedModels.RefusesCopy(_cores[at], _brokers[at].State, input, step, _setup.Checks) is { } why
+            ? this with { _objection = _objection ?? Objection.Of(why, $"Broker {at + 1}", at + 1) }
+            : this;
 
     private CompactionWorld With(int at, Broker broker) => this with { _brokers = _brokers.SetItem(at, broker) };
 

@@ -22,9 +22,6 @@ internal static class ModelledBugs
         bug.Id is "E1" or "E4" or "E19" or "E20" or "E21" or "E22" or "E24" or "E27" or "E32" or "E33" or "E34"
             or "E35";
 
-    /// <summary>The models assume that nothing is compacted, so they can't judge these bugs.</summary>
-    private static bool NeedsCompaction(ZooBug bug) => bug.Id is "F17" or "F18" or "F19" or "F20" or "F21";
-
     private static readonly Type[] OfZab = [typeof(Peer), typeof(Recovery)], OfPartitions =
         [typeof(Replica), typeof(Controller), typeof(Oracle), typeof(Registrar), typeof(ControllerFence)];
 
@@ -36,7 +33,8 @@ internal static class ModelledBugs
     /// <summary>Returns the same search with the model as its only judge, or null if the bug's core has no
     /// model.</summary>
     public static ZooBug? JudgedByModel(this ZooBug bug) =>
-        NeedsCompaction(bug) ? null
+        bug.Rule == "REPL-FORGET-2" ? null      // The model of compaction has no legacy broker.
+        : bug.Rule == "REPL-FORGET-1" ? bug with { Invariants = [PartitionJudge.Invariant] }
         : bug.Id is ['F', ..] ? bug with { Invariants = [TransactionsJudge.Invariant] }
         : ModelOf(bug.Classes[0].Type) is not { } model || KeepsRecords(bug) ? null
         : bug.Id is "A13" or "A15" ? bug with { Invariants = [model], Simulation = FailoverWorlds.Small }

@@ -21,6 +21,7 @@ public class PartitionJudgeTests
     [InlineData("E14", "ControllerWasElected"), InlineData("E16", "ReportsItsLosses")]
     [InlineData("D18", "NotesTheFetch"), InlineData("E23", "ElectsAtOnce")]
     [InlineData("E36", "SuspectHasLeft"), InlineData("E37", "ControllerKeepsEnough")]
+    [InlineData("F17", "CopyMissesNothing")]
     public void The_proved_model_names_the_condition_that_a_known_bug_violates(string id, string guard)
     {
         var found = ZooBugs.Find(id)!.JudgedByModel()!.Search(1, Effort.Default with { Workers = 1 }).Found;
