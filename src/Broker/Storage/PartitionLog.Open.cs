@@ -106,18 +106,20 @@ public sealed partial class PartitionLog
                 ? 0
                 : Math.Max(recoveryPoint, entry.Durable);
             if (isDurable || next is not null) segment.BeginIndexing();
+            // Without its file, an epoch starts where the batch before it ends, as on a follower (LOG-COMPACT-4).
             var hasLost = SegmentRecovery.Rebuild(segment, settings, isDurable ? long.MaxValue : recoveryPoint, isLast,
-                CollectEpoch, log, failure, trustedBelow);
+                (epoch, offset) => CollectEpoch(epoch, epochs.Entries.IsEmpty ? segment.NextOffset : offset), log,
+                failure, trustedBelow);
             if (next is not null) segment.Seal();
             segment.EndIndexing();
             return hasLost;
         }
 
-        void CollectEpoch(int epoch, long baseOffset)
+        void CollectEpoch(int epoch, long start)
         {
             // Kafka lets epochs fall, for example after its metadata was rebuilt. Only the later ones count then.
             if (epoch >= 0 && found.Count > 0 && epoch < found[^1].Epoch) found.Clear();
-            if (epoch > (found.Count == 0 ? -1 : found[^1].Epoch)) found.Add((epoch, baseOffset));
+            if (epoch > (found.Count == 0 ? -1 : found[^1].Epoch)) found.Add((epoch, start));
         }
     }
 

@@ -87,6 +87,30 @@ public class LogCompactionTests : LogOnDisk
         }
     }
 
+    [Fact, Trait("Rule", "LOG-COMPACT-4")]
+    public async Task A_compacted_log_has_the_same_leader_epochs_after_their_checkpoint_is_deleted()
+    {
+        (int, long)[] epochs = [(1, 0), (2, 3), (3, 10)];
+        using (var written = Open(Compacting))
+        {
+            foreach (var (epoch, start) in epochs) written.Epochs.Assign(epoch, start);
+            for (var offset = 0; offset < 30; offset++)
+            {
+                var batch = Keyed(offset, Compression.None, ("key", "value"));
+                RecordBatch.SetOffsetAndEpoch(batch, offset, written.Epochs.LastBefore(offset + 1));
+                written.Append(batch);
+            }
+            written.Flush();
+            Assert.True(await Compact(written));
+            written.Seal();
+        }
+        File.Delete(FullPath($"t-0/{LeaderEpochFile.Name}"));
+
+        using var log = Open(Compacting);
+
+        Assert.Equal(epochs, log.Epochs.Entries);
+    }
+
     [Fact, Trait("Rule", "LOG-RETAIN-4")]
     public async Task Compaction_does_not_make_a_segment_younger()
     {
