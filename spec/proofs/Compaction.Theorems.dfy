@@ -21,7 +21,7 @@ module CompactionTheorems {
     SeesTheTrueFate(x.committed, log, i);
   }
 
-  // From its start on, a current replica has exactly the open records of the history. So no reader waits for ever.
+  // From its start on, a current replica has exactly the open records of the history.
   lemma OpenTransactionsAreTheTrueOnes(x: Cluster, b: nat, i: int)
     requires IsReachable(x) && IsCurrent(x, b) && i >= x.nodes[b].log.start
     ensures var log := x.nodes[b].log;
@@ -32,7 +32,7 @@ module CompactionTheorems {
     if Has(log, i) { SeesTheTrueFate(x.committed, log, i); } else { reveal IsSettled; }
   }
 
-  // A current replica has the last committed value of each key, unless retention has deleted it. Then it has none.
+  // A current replica has the last committed value of each key, unless that lies below its start. Then it has none.
   lemma EachKeyHasItsLastValue(x: Cluster, b: nat, key: int)
     requires IsReachable(x) && IsCurrent(x, b)
     ensures var c, log := x.committed, x.nodes[b].log;
@@ -64,7 +64,7 @@ module CompactionTheorems {
     assert forall j | Follows(c, last, j) :: !Shows(c, Whole(c), key, j);
   }
 
-  // Two replicas differ only in what retention has deleted on one of them, but not yet on the other.
+  // Two replicas differ only in what lies below the start of one of them, as after retention.
   lemma ReplicasTellOneStory(x: Cluster, a: nat, b: nat, key: int, i: int)
     requires IsReachable(x) && IsCurrent(x, a) && IsCurrent(x, b)
     ensures var c, one, other := x.committed, x.nodes[a].log, x.nodes[b].log;

@@ -77,18 +77,19 @@ module PartitionFrames {
   }
 
   lemma StillKeeps(terms: Terms, next: Terms, receipts: set<Receipt>, more: set<Receipt>, b: int, n: Node, m: Node)
-    requires Grows(terms, next) && Keeps(terms, receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.reached)
-    requires n.log <= m.log && n.r.flushed <= m.r.flushed && n.reached <= m.reached
+    requires Keeps(terms, receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.void, n.reached)
+    requires Grows(terms, next) && n.log <= m.log && n.r.flushed <= m.r.flushed && n.reached <= m.reached
     requires forall v | v in more && v.broker == b && v !in receipts ::
                v.epoch == m.reached && (n.isSuspect || (v.log <= m.log && |v.log| <= m.r.flushed))
-    ensures Keeps(next, more, b, m.log, m.r.flushed, n.isSuspect, n.since, m.reached)
+    ensures Keeps(next, more, b, m.log, m.r.flushed, n.isSuspect, n.since, n.void, m.reached)
   {
     reveal Keeps;
-    forall e, p | !n.isSuspect && e >= n.since && Acked(more, b, e, p) && LeadersHave(next, e, m.reached, p)
+    assert n.since in terms ==> n.since in next && Extends(terms[n.since], next[n.since], n.since) by { reveal Grows; }
+    forall e, p | !n.isSuspect && Owes(more, b, n.since, n.void, e, p) && LeadersHave(next, e, m.reached, p)
       ensures p <= m.log && |p| <= m.r.flushed
     {
       assert LeadersHave(terms, e, n.reached, p) by { reveal Grows; }
-      assert (p <= m.log && |p| <= m.r.flushed) || Acked(receipts, b, e, p);
+      assert (p <= m.log && |p| <= m.r.flushed) || Owes(receipts, b, n.since, n.void, e, p);
     }
   }
 
@@ -215,7 +216,7 @@ module PartitionFrames {
   lemma HistoryStep(x: Cluster, y: Cluster, b: int, n: Node)
     requires Inv(x) && IsWorkOf(x, y, b) && y.writes == x.writes && n == y.At(b)
     requires x.At(b).log <= n.log && x.At(b).r.flushed == n.r.flushed
-    requires x.At(b).since == n.since && x.At(b).isSuspect == n.isSuspect
+    requires x.At(b).since == n.since && x.At(b).void == n.void && x.At(b).isSuspect == n.isSuspect
     requires CommitsSafely(x, y, n.reached)
     requires ReceiptsOk(x.terms, y.receipts, y.requests) || ReceiptsOk(y.terms, y.receipts, y.requests)
     requires y.terms == x.terms || TermOk(y.terms, n.reached, y.terms[n.reached])

@@ -36,7 +36,7 @@ module PartitionInvariant {
     && RoleOk(x.store, x.terms, b, n)
     && (n.r.role == Leading ==> LeadOk(x.store, x.writes, x.requests, n.r.epoch, n.r.lead))
     && FollowOk(x.terms, n)
-    && Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.reached)
+    && Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.void, n.reached)
     && Rejoined(x.store, x.terms, x.receipts, x.resorts, b, n.since)
   }
 
@@ -159,13 +159,20 @@ module PartitionInvariant {
       IsInherited(terms, e, p)
   }
 
-  opaque ghost predicate Keeps(
-    terms: Terms, receipts: set<Receipt>, b: int, log: Log, flushed: int, isSuspect: bool, since: int, reached: int)
+  opaque ghost predicate Keeps(terms: Terms, receipts: set<Receipt>, b: int, log: Log, flushed: int, isSuspect: bool,
+    since: int, void: Log, reached: int)
   {
     && (forall v | v in receipts && v.broker == b :: v.epoch <= reached)
-    && forall e, p {:trigger Acked(receipts, b, e, p)} ::
-         !isSuspect && e >= since && Acked(receipts, b, e, p) && LeadersHave(terms, e, reached, p)
+    && (void == [] || (since in terms && (void <= terms[since].base || void <= terms[since].committed)))
+    && forall e, p {:trigger Owes(receipts, b, since, void, e, p)} ::
+         !isSuspect && Owes(receipts, b, since, void, e, p) && LeadersHave(terms, e, reached, p)
          ==> p <= log && |p| <= flushed
+  }
+
+  // The broker has acknowledged the records since it last lost or deleted its log.
+  ghost predicate Owes(receipts: set<Receipt>, b: int, since: int, void: Log, e: int, p: Log) {
+    && e >= since
+    && exists v | v in receipts :: v.broker == b && v.epoch == e && p <= v.log && !(e == since && v.log < void)
   }
 
   ghost predicate Rejoined(s: Store, terms: Terms, receipts: set<Receipt>, resorts: Resorts, b: int, since: int) {
@@ -362,16 +369,35 @@ module PartitionInvariant {
     var n := NodeFacts(x, b);
     if later == e || Joined(x.terms, x.receipts, b, later) {
       assert Acked(x.receipts, b, later, p) by { reveal Joined; }
-      reveal Keeps;
+      assert later == n.since ==> Joined(x.terms, x.receipts, b, later) by { reveal IsUntried; }
+      assert IsInSync(x.terms, x.receipts, b, later) by { reveal ListsOk; }
+      KeepsWhatItAcked(x.terms, x.receipts, b, n, later, p);
     } else if HasMatched(x.store, x.terms, x.receipts, b, later - 1) {
       assert (b, later) !in x.resorts by { reveal IsUntried; }
       assert Acked(x.receipts, b, later - 1, p) by { reveal Joined; }
-      reveal Keeps;
+      assert IsInSync(x.terms, x.receipts, b, later - 1) by { reveal ListsOk, IsInSync; }
+      KeepsWhatItAcked(x.terms, x.receipts, b, n, later - 1, p);
     } else {
       assert (b, later) !in x.resorts && !IsUntried(x, b, later - 1) by { reveal IsUntried; }
       assert IsElectable(x.store, b, later - 1) by { reveal ListsOk; }
       ElectableHas(x, b, later - 1, e, upTo, p);
     }
+  }
+
+  // After a copy anew, a replica joins only once it has acknowledged again all that it had acknowledged before.
+  lemma KeepsWhatItAcked(terms: Terms, receipts: set<Receipt>, b: int, n: Node, e: int, p: Log)
+    requires Keeps(terms, receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.void, n.reached) && !n.isSuspect
+    requires Acked(receipts, b, e, p) && LeadersHave(terms, e, n.reached, p) && e >= n.since
+    requires e == n.since ==> Joined(terms, receipts, b, e) && IsInSync(terms, receipts, b, e)
+    ensures p <= n.log && |p| <= n.r.flushed
+  {
+    reveal Keeps;
+    var v :| v in receipts && v.broker == b && v.epoch == e && p <= v.log;
+    if e == n.since && v.log < n.void {
+      assert Acked(receipts, b, e, n.void) by { reveal Joined, IsInSync; }
+      v :| v in receipts && v.broker == b && v.epoch == e && n.void <= v.log;
+    }
+    assert v in receipts && p <= v.log && Owes(receipts, b, n.since, n.void, e, p);
   }
 
   lemma SubsetIsSmaller(a: set<int>, b: set<int>)

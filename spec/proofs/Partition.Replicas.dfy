@@ -33,7 +33,7 @@ module PartitionReplicas {
     case Cut(_, _) => Cuts(x, y, b, a, to, value);
     case StartFetching(_) => StartsFetching(x, y, b, a, to, value);
     case Fetch(_, _) => Fetches(x, y, b, a, to, value);
-    case Copy(_, _, _) => Copies(x, y, b, a, to, value);
+    case Copy(m, _, _) => if IsAnew(m) { CopiesAnew(x, y, b, a, to, value); } else { Copies(x, y, b, a, to, value); }
   }
 
   // Needs TrimsOnlyCommitted.
@@ -331,17 +331,17 @@ module PartitionReplicas {
 
   // A follower may drop whatever its leader lacks.
   lemma FollowerKeeps(x: Cluster, b: int, n: Node, log: Log, flushed: int)
-    requires Shared(x) && EmptyLogsFit(x) && Min(n.r.flushed, |log|) <= flushed
-    requires Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.reached) && n.reached in x.terms
+    requires Shared(x) && EmptyLogsFit(x) && Min(n.r.flushed, |log|) <= flushed && n.reached in x.terms
+    requires Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.void, n.reached)
     requires var led := x.terms[n.reached].log;
       || n.log <= log
       || (log <= led && |n.log| <= |log|)
       || (log < n.log && !Agree(n.log, led, |log| + 1))
-    ensures Keeps(x.terms, x.receipts, b, log, flushed, n.isSuspect, n.since, n.reached)
+    ensures Keeps(x.terms, x.receipts, b, log, flushed, n.isSuspect, n.since, n.void, n.reached)
   {
     var t := TermFacts(x.terms, n.reached);
     reveal Keeps;
-    forall e, p | !n.isSuspect && e >= n.since && Acked(x.receipts, b, e, p) && LeadersHave(x.terms, e, n.reached, p)
+    forall e, p | !n.isSuspect && Owes(x.receipts, b, n.since, n.void, e, p) && LeadersHave(x.terms, e, n.reached, p)
       ensures p <= log && |p| <= flushed
     {
       var v :| v in x.receipts && v.broker == b && v.epoch == e && p <= v.log;
@@ -417,7 +417,7 @@ module PartitionReplicas {
 
   // Needs ResponseIsAwaited, FollowsTheWatermark.
   lemma Copies(x: Cluster, y: Cluster, b: int, a: Action, to: int, value: int)
-    requires Step(x, y, b, a, to, value) && a.Copy?
+    requires Step(x, y, b, a, to, value) && a.Copy? && !IsAnew(a.response)
     ensures Inv(y)
   {
     var n := NodeFacts(x, b);
@@ -435,6 +435,42 @@ module PartitionReplicas {
     SplicedAt(n.r.epochs, n.r.end, a.epochs);
     assert NodeOk(x, b, next) by { reveal RoleOk, FollowOk; }
     LocalStep(x, b, next);
+  }
+
+  lemma CopiesAnew(x: Cluster, y: Cluster, b: int, a: Action, to: int, value: int)
+    requires Step(x, y, b, a, to, value) && a.Copy? && IsAnew(a.response)
+    ensures Inv(y)
+  {
+    var n := NodeFacts(x, b);
+    var next, m, e := y.At(b), a.response, n.reached;
+    assert e in x.terms && ResponseOk(x.terms, x.terms[e].log, n.reply.response, n) by { reveal FollowOk; }
+    var t := TermFacts(x.terms, e);
+    assert MayCopyAnew(x, b, m) && next.log == t.log[..m.start];
+    ReceiptsAreVoid(x, b, n, next.log, next.r.flushed);
+    StaysGenuine(x.terms, x.terms, t.log, next.log, e, e);
+    StaysCommitted(x.terms, x.terms, t.log, Max(m.hw, m.start), e, next.log, next.r.hw, e);
+    NowIsLast(x);
+    assert NodeOk(x, b, next) by { reveal RoleOk, FollowOk; }
+    LocalStep(x, b, next);
+  }
+
+  // The follower has acknowledged less than a joiner must, so nothing will ever rest on that.
+  lemma ReceiptsAreVoid(x: Cluster, b: int, n: Node, log: Log, flushed: int)
+    requires Shared(x) && EmptyLogsFit(x) && !n.isSuspect && n.since <= n.reached && n.reached in x.terms
+    requires Keeps(x.terms, x.receipts, b, n.log, n.r.flushed, n.isSuspect, n.since, n.void, n.reached)
+    requires |n.log| < |Settled(x.terms[n.reached])|
+    ensures Keeps(x.terms, x.receipts, b, log, flushed, false, n.reached, Settled(x.terms[n.reached]), n.reached)
+  {
+    hide Shared;
+    assert TermsOk(x.terms) by { reveal Shared; }
+    var e := n.reached;
+    var t := TermFacts(x.terms, e);
+    reveal Keeps;
+    forall v | v in x.receipts && v.broker == b && v.epoch == e ensures v.log < Settled(t) {
+      LeaderHasAcked(x, v);
+      if !(e == n.since && v.log < n.void) { assert Owes(x.receipts, b, n.since, n.void, e, v.log); }
+      assert |v.log| < |Settled(t)|;
+    }
   }
 
   lemma {:induction false} SplicedAt(low: Epochs, offset: int, high: Epochs)

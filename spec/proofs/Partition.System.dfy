@@ -17,7 +17,8 @@ module PartitionSystem {
     isSuspect: bool,    // it may have lost records, and no controller has readmitted it
     floor: int,         // commands of earlier epochs were meant for an earlier life, and don't reach it
     reached: int,       // the latest epoch that it has ever entered
-    since: int)         // the epoch of its last readmission or deletion
+    since: int,         // the epoch of its last readmission or deletion, or in which it last began to copy anew
+    void: Log := [])    // for the proof only: what its leader had then, at least. It had acknowledged less
 
   // A leader's write, which lands only on this version. A negative one matches any.
   datatype IsrWrite = IsrWrite(version: int, next: Stored)
@@ -136,11 +137,23 @@ module PartitionSystem {
     case Cut(m, _) =>
       (m.epoch < 0 || n.reply == Answered(m)) && (n.r.start == |n.log| > 0 ==> n.log[|n.log| - 1].epoch <= m.asked)
     case StartFetching(m) => m.epoch < 0 || n.reply == Answered(m)
-    // The batches are those of the leader's log, without the gaps of compaction.
+    // The batches show the epoch of each offset, even in the gaps of compaction (LOG-COMPACT-4).
     case Copy(m, epochs, _) =>
-      n.reply == Responded(m) && (m.inRange ==> Describes(epochs, x.TermOf(m.epoch).log, m.from, m.upTo))
+      || (n.reply == Responded(m) && (m.inRange ==> Describes(epochs, x.TermOf(m.epoch).log, m.from, m.upTo)))
+      || (IsAnew(m) && n.reply == Responded(m.(inRange := true)) && MayCopyAnew(x, b, m))
     case _ => true
   }
+
+  // At a gap, a follower may act as if its offset were out of range, and so delete its log (REPL-FORGET-1).
+  predicate IsAnew(m: Response) { !m.inRange && m.start < m.from }
+
+  // A leader's log has gaps only in what it began with or has committed. They are gaps in committed records, so an
+  // intact replica in the ISR or ELR never meets one. That no other member does is assumed.
+  ghost predicate MayCopyAnew(x: Cluster, b: int, m: Response) {
+    m.from < |Settled(x.TermOf(m.epoch))| && m.epoch in x.store.last && b !in x.store.last[m.epoch].electable
+  }
+
+  function Settled(t: Term): Log { if |t.base| < |t.committed| then t.committed else t.base }
 
   // A follower that has deleted all its records can't compare them with its leader's. So the last resort must not have
   // lost those records, if the follower fetches or has fetched with such a log. Without a last resort, this is proved.
@@ -251,7 +264,8 @@ module PartitionSystem {
     case Command(state) => x.(commands := x.commands + {state})
     case Dismiss(b, epoch) => x.(dismissals := x.dismissals + {(b, epoch)})
     case Readmit(b, _) =>
-      x.With(b, x.At(b).(isSuspect := false, floor := Max(x.At(b).floor, known.epoch), since := known.epoch))
+      x.With(b, x.At(b).(isSuspect := false, floor := Max(x.At(b).floor, known.epoch), since := known.epoch,
+                         void := []))
   }
 
   // A follower has one request at a time (REPL-FENCE-3), so a reply is gone once the follower has moved on.
@@ -265,7 +279,7 @@ module PartitionSystem {
       if state.leader != b || state.epoch in x.terms then y
       else y.(terms := x.terms[state.epoch := Term(n.log, n.log, [], 0, IsUntried(x, b, state.epoch))],
               receipts := x.receipts + {Receipt(b, state.epoch, Take(n.log, r.flushed))})
-    case Delete(epoch) => x.With(b, n.(log := [], reply := NoReply, floor := epoch, since := epoch))
+    case Delete(epoch) => x.With(b, n.(log := [], reply := NoReply, floor := epoch, since := epoch, void := []))
     case Append(epoch, from, upTo) =>
       var log := n.log + Batch(Record(epoch, value), upTo - from);
       x.With(b, n.(log := log, reply := NoReply)).(terms := x.terms[r.epoch := t.(log := log)])
@@ -287,7 +301,8 @@ module PartitionSystem {
     case Copy(m, _, _) =>
       var sent := Take(x.TermOf(m.epoch).log, n.r.end);
       var log := if n.r.start >= r.end then sent else n.log + sent[|Take(sent, m.from)|..];
-      x.With(b, n.(log := log, reply := NoReply))
+      x.With(b, if !IsAnew(m) then n.(log := log, reply := NoReply)
+                else n.(log := sent, reply := NoReply, floor := r.epoch, since := r.epoch, void := Settled(t)))
     case _ => x.With(b, n)
   }
 

@@ -14,8 +14,9 @@ internal static class CompactionJudge
     {
         var now = step.State;
         if (now.CopiedUnder == 0 && input is not FetchAnswered { FirstGap: < long.MaxValue }) return null;
-        var isCopy = input is FetchAnswered && step.Ignored is null
-            && (was.Log.IsEmpty || step.Effects.Any(effect => effect is AppendFetched));
+        // A response without batches can begin a copy too.
+        var isCopy = input is FetchAnswered && (step.Effects.Any(effect => effect is AppendFetched)
+            || (was.Log.IsEmpty && now.CopiedUnder != was.CopiedUnder));
         var guard = isCopy
             ? M.__default.JudgeCopy(LogBefore(was, step), SourceOf(was), ViewOf((FetchAnswered)input), SourceOf(now))
             : M.__default.JudgeSource(SourceOf(was), SourceOf(now));

@@ -24,12 +24,11 @@ internal static class PartitionJudge
         // Skip a log whose first offsets have no leader epoch, because the model can't represent it. That happens if
         // the leader epoch cache of a compacted log was rebuilt.
         if (was.Log.Epochs.Entries is [var oldest, ..] && oldest.StartOffset > was.Log.Start) return null;
-        if (CopiesAnew(input, step)) return null;
         var replica = ViewOf(core.Me, was, isLost: was.IsIncomplete && now.Lead is null);
         Refusal? refusal = null;
 
         FlushIfFree();
-        if (step.Ignored is null) Take(Received(was, input, now), "its input");
+        if (step.Ignored is null) Take(Received(was, input, step), "its input");
         foreach (var effect in step.Effects) Take(Done(was, input, effect), effect);
         if (now.Phase == ReplicaPhase.Fetching && !replica.dtor_role.is_Fetching)
             Take(create_StartFetching(AnswerIn(input)), "the end of truncating");
@@ -63,11 +62,11 @@ internal static class PartitionJudge
         }
     }
 
-    private static M._IAction? Received(ReplicaState s, ReplicaInput input, ReplicaState next) =>
+    private static M._IAction? Received(ReplicaState s, ReplicaInput input, Step step) =>
         input switch
         {
             LeaderAndIsrReceived i when s is { Phase: ReplicaPhase.Offline, Partition: { } newer }
-                && newer == next.Partition && newer.LeaderEpoch == i.State.LeaderEpoch
+                && newer == step.State.Partition && newer.LeaderEpoch == i.State.LeaderEpoch
                 && newer.Version > i.State.Version => create_Obey(ViewOf(newer, i.Replicas)),
             LeaderAndIsrReceived i => create_Obey(ViewOf(i.State, i.Replicas)),
             StopReplicaReceived => create_Stop(),
@@ -79,13 +78,13 @@ internal static class PartitionJudge
             IsrWritten i when s is { Lead.Change: { } c, Partition: { } known } => create_Learn(ViewOf(
                 known with { LeaderEpoch = i.LeaderEpoch, Version = i.Version, Isr = c.Isr, Elr = c.Elr }, s.Replicas)),
             StateRead { State: { } stored } => create_Learn(ViewOf(stored, s.Replicas)),
-            FetchAnswered when next.Phase == ReplicaPhase.Truncating => create_CompareAgain(),
+            FetchAnswered when step.State.Phase == ReplicaPhase.Truncating => create_CompareAgain(),
             FetchAnswered { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } i =>
-                Copied(i, s.Log.IsEmpty, next.HighWatermark),
+                Copied(i, s.Log.IsEmpty, step),
             _ => null,
         };
 
-    private static M._IAction Copied(FetchAnswered i, bool isEmpty, long highWatermark)
+    private static M._IAction Copied(FetchAnswered i, bool isEmpty, Step step)
     {
         var (epochs, end) = (M.Epochs.create_NoEpoch(), i.Offset);
         foreach (var batch in i.Batches)
@@ -95,10 +94,11 @@ internal static class PartitionJudge
             end = batch.LastOffset + 1;
         }
         // The model knows only offsets, not batches. So if an empty follower's fetch offset lies inside the first
-        // returned batch, the model sees an OffsetOutOfRange response.
+        // returned batch, the model sees an OffsetOutOfRange response. So it does if a follower copies anew.
         var isWithin = isEmpty && i.LogStart < i.Offset && i.Batches is [var first, ..] && first.BaseOffset < i.Offset;
-        return create_Copy(M.Response.create(i.LeaderEpoch.Value, i.Offset,
-            i.Error == ReplicaError.None && !isWithin, end, i.HighWatermark, i.LogStart), epochs, highWatermark);
+        var isInRange = i.Error == ReplicaError.None && !isWithin && !CopiesAnew(i, step);
+        var response = M.Response.create(i.LeaderEpoch.Value, i.Offset, isInRange, end, i.HighWatermark, i.LogStart);
+        return create_Copy(response, epochs, step.State.HighWatermark);
     }
 
     private static M._IAction? Done(ReplicaState s, ReplicaInput input, ReplicaEffect effect) => effect switch

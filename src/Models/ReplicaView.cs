@@ -38,10 +38,10 @@ internal static class ReplicaView
             isLost ? 0 : s.HighWatermark, Flushes(s) ? log.Flushed : log.End, log.End);
     }
 
-    /// <summary>Returns whether a follower deletes its log at a gap (REPL-FORGET-1). The model of a partition has no
-    /// such step.</summary>
+    /// <summary>Returns whether a follower deletes its log at a gap (REPL-FORGET-1).</summary>
     public static bool CopiesAnew(ReplicaInput input, Step<ReplicaState, ReplicaEffect> step) =>
-        input is FetchAnswered i && i.FirstGap < i.Horizon.Offset && step.Effects.Any(e => e is TruncateFully);
+        input is FetchAnswered i && i.FirstGap < i.Horizon.Offset && step.State.Log.IsEmpty
+        && step.Effects.Any(e => e is TruncateFully);
 
     public static bool Flushes(ReplicaState s) => s.Settings.Acknowledges == AcknowledgementPoint.Flushed;
 

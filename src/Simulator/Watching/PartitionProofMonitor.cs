@@ -133,7 +133,8 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
         if (now.Partition is null) return;
         var (epoch, log) = (now.EnteredEpoch.Value, now.Log);
         Assume(Assumption.CommandsAreCurrent, epoch >= copy.Reached && now.Replicas.Contains(copy.Broker));
-        Assume(Assumption.NoCopyAnew, !ReplicaView.CopiesAnew(input, step));
+        if (ReplicaView.CopiesAnew(input, step) && _stored.TryGetValue(epoch, out var stored))
+            Assume(Assumption.ElectableKeepsItsLog, !IsElectable(stored, copy.Broker));
         if (input is EpochEndAnswered answered && before.Log.IsEmpty && log.End < before.Log.End)
             Assume(Assumption.EmptyFollowerAsksForItsEpoch, answered.Asked.Value >= copy.GrewIn);
         Assume(Assumption.EmptyLogsFit, now.Phase != ReplicaPhase.Fetching || !log.IsEmpty || log.End <= _lostFrom);

@@ -9,8 +9,8 @@ internal enum Assumption
 {
     DiskIsWholeOrEmpty, EmptiedServerHasAKeeper,
 
-    NoCopyAnew, RecordsHaveEpochs, NoDeletedTopic, RestartKeepsLogStart, RestartKeepsCommitted, RestartKeepsLeaderEpoch,
-    RestartRaisesNoWatermark, CommandsAreCurrent, EmptyFollowerAsksForItsEpoch, EmptyLogsFit,
+    RecordsHaveEpochs, NoDeletedTopic, RestartKeepsLogStart, RestartKeepsCommitted, RestartKeepsLeaderEpoch,
+    RestartRaisesNoWatermark, CommandsAreCurrent, ElectableKeepsItsLog, EmptyFollowerAsksForItsEpoch, EmptyLogsFit,
 }
 
 /// <summary>Counts commits. A commit isn't covered by the proofs if its ensemble or partition has violated an

@@ -1,3 +1,4 @@
+using Reference.Models;
 using Reference.Replication.Replicas;
 using static Reference.Systematic.Replication.Replicas.Given;
 
@@ -40,6 +41,27 @@ public class ReplicaForgettingTests
         var complete = Copying(Horizon.Unknown).After(Fetched(2, 2) with { Horizon = Horizon.Unknown });
 
         Assert.Equal(0, complete.After(Gap(complete, Horizon.Unknown)).Log.End);
+    }
+
+    [Fact, Trait("Rule", "REPL-FORGET-1"), Trait("Rule", "REPL-INV-30")]
+    public void The_proved_models_allow_a_copy_that_begins_anew_twice_and_meets_an_error()
+    {
+        var state = Follower();
+        Take(Gap(state, First));
+        Take(Gap(state, First));
+        Take(Gap(state, Second));
+        Take(Fetched(0, 0) with { Error = ReplicaError.FencedLeaderEpoch, Horizon = Horizon.Unknown });
+        Take(Gap(state, Second));
+
+        Assert.Equal(2, state.Log.End);
+
+        void Take(ReplicaInput input)
+        {
+            var step = state.Take(input);
+            Assert.Null(PartitionJudge.Refuses(Rules, state, input, step));
+            Assert.Null(CompactionJudge.Refuses(state, input, step));
+            state = step.State;
+        }
     }
 
     [Theory, Trait("Rule", "REPL-FORGET-2")]
