@@ -25,7 +25,7 @@ public class CompactionModelTests : LogOnDisk
 
     [Theory, InlineData(1, OffsetMap.DefaultBytes), InlineData(2, OffsetMap.DefaultBytes), InlineData(3, 100)]
     [Trait("Tier", "Full")]
-    public async Task The_model_allows_each_compaction_of_random_transactions_and_tombstones(int seed, long bufferBytes)
+    public async Task The_log_cleaner_removes_only_what_the_Dafny_model_allows(int seed, long bufferBytes)
     {
         var (random, log) = (new Random(seed), Open(Tiny));
         for (var nowMs = 0; nowMs < 2000; nowMs += 50)
