@@ -39,12 +39,27 @@ public sealed partial class HostedPartition
 
     private void RunWriteEpoch(WriteEpoch e)
     {
-        if (!Worker.Folder.IsCrowded) Worker.Run(() => log.StoreEpoch(e.Epoch.Value, e.StartOffset));
+        log.Epochs.Hold(e.Epoch.Value, e.StartOffset);
+        StoreEpochs();
+    }
+
+    /// <summary>Sends a fetch once the log's current epoch is on disk.</summary>
+    [Rule("REPL-EPOCH-4")]
+    private void RunFetch(Fetch e)
+    {
+        if (State.Log.CurrentEpoch.Value <= log.Epochs.Current) FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From);
         else
         {
-            log.Epochs.Hold(e.Epoch.Value, e.StartOffset);
-            SettleInBackground();
+            log.Epochs.HoldCurrent(State.Log.CurrentEpoch.Value);
+            StoreEpochs();
+            WhenReady((Partition: this, e), static later => later.Partition.RunFetch(later.e));
         }
+    }
+
+    private void StoreEpochs()
+    {
+        if (Worker.Folder.IsCrowded) SettleInBackground();
+        else Worker.Run(log.StoreEpochs);
     }
 
     [Rule("LOG-JOURNAL-2")]

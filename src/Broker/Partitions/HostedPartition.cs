@@ -252,7 +252,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case HighWatermarkAdvanced: host.MarkChanged(this); break;
             case Fetch when IsDiskFull: HoldFetch(); break;
             case Fetch when _answersAfterStart is not null: _owesFetch = true; break;
-            case Fetch e: FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From); break;
+            case Fetch e: RunFetch(e); break;
             case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: LeaveFetcher(); break;
             case Flush: RequestFlush(); break;

@@ -50,6 +50,7 @@ internal sealed class LeaderAndIsrResponseBuilder(HostedPartitions host, LogFold
         LostBelow = log.LostBelow,
         IsIncomplete = log.IsIncomplete,
         KnownEpoch = log.KnownEpoch.Value,
+        CurrentEpoch = log.CurrentEpoch.Value,
         Epochs = [.. log.Epochs.Entries.Select(entry =>
             new ReportedEpoch { Epoch = entry.Epoch.Value, StartOffset = entry.StartOffset })],
     };

@@ -256,7 +256,10 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         ChangeSettings(id, log, topic);
         var epochs = log.Epochs.Entries.Select(entry => new EpochStart(new(entry.Epoch), entry.StartOffset)).ToArray();
         var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
-            folders.HighWatermarkOf(id));
+            folders.HighWatermarkOf(id))
+        {
+            UnlistedEpoch = new(log.Epochs.Current),
+        };
         var state = host.Replica.Recover(found, topic.OfReplicas, tailKept, log.IsIncomplete);
         var partition = new HostedPartition(host, id, log, new(state, host.Replica.Take, observers(id, state)));
         topic.Partitions[id.Partition] = partition;

@@ -7,15 +7,22 @@ namespace Reference.Broker.Storage;
 /// offset at which the epoch starts.</summary>
 /// <remarks>The first line is the version 0, the second line is the number of entries, and each further line has the
 /// form <c>epoch offset</c>. Both numbers rise from line to line. Each change rewrites the whole file, and is on disk
-/// before anything depends on it.</remarks>
+/// before anything depends on it. If the log has no entry for its <see cref="Current"/> epoch, a last line gives it
+/// the largest offset. Apache Kafka and earlier releases drop that line, like any other beyond the log's end.</remarks>
 public sealed class LeaderEpochFile
 {
+    private const long NoStart = long.MaxValue;
+
     private readonly IDisk _disk;
     private readonly string _folder;
     private ImmutableArray<(int Epoch, long StartOffset)> _entries, _stored;
 
-    private LeaderEpochFile(IDisk disk, string folder, ImmutableArray<(int, long)> entries) =>
-        (_disk, _folder, _entries, _stored) = (disk, folder, entries, entries);
+    private LeaderEpochFile(IDisk disk, string folder, ImmutableArray<(int Epoch, long StartOffset)> lines)
+    {
+        (_disk, _folder, _stored) = (disk, folder, lines);
+        _entries = lines.RemoveAll(line => line.StartOffset == NoStart);
+        Current = lines is [.., var last] ? last.Epoch : -1;
+    }
 
     public const string Name = "leader-epoch-checkpoint";
 
@@ -24,6 +31,9 @@ public sealed class LeaderEpochFile
 
     /// <summary>The latest leader epoch in the file, or −1 if the file contains none.</summary>
     public int Last => _entries.IsEmpty ? -1 : _entries[^1].Epoch;
+
+    /// <summary>The latest leader epoch that the file has ever had, or −1.</summary>
+    internal int Current { get; private set; }
 
     /// <summary>Opens the leader epoch file of a log. If the file is missing, the log has no leader epochs.</summary>
     /// <exception cref="CorruptFileException">The file has another format.</exception>
@@ -66,8 +76,15 @@ public sealed class LeaderEpochFile
 
     /// <summary>Like <see cref="Assign"/>, but leaves the file as it is until <see cref="Store"/> or the next change.
     /// </summary>
-    internal void Hold(int epoch, long startOffset) => _entries =
-        _entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch).Add((epoch, startOffset));
+    internal void Hold(int epoch, long startOffset)
+    {
+        _entries = _entries.RemoveAll(e => e.StartOffset >= startOffset || e.Epoch >= epoch).Add((epoch, startOffset));
+        HoldCurrent(epoch);
+    }
+
+    /// <summary>Raises <see cref="Current"/>, but leaves the file as it is until <see cref="Store"/>.</summary>
+    [Rule("REPL-EPOCH-4")]
+    internal void HoldCurrent(int epoch) => Current = Math.Max(Current, epoch);
 
     /// <summary>Corrects a file that was copied at another moment than its log. Entries that the log confirms stay,
     /// because compaction may have removed an epoch's first records.</summary>
@@ -76,9 +93,11 @@ public sealed class LeaderEpochFile
     [Rule("LOG-DIR-9")]
     internal void AlignWithLog(List<(int Epoch, long StartOffset)> inLog, long endOffset)
     {
+        var before = _entries;
         foreach (var (epoch, offset) in inLog)
             if (LastBefore(offset + 1) != epoch) Hold(epoch, offset);
         if (LastBefore(endOffset) != inLog[^1].Epoch) _entries = _entries.RemoveAll(e => e.Epoch > inLog[^1].Epoch);
+        if (!_entries.SequenceEqual(before)) Current = Last;        // The file spoke of another log.
     }
 
     /// <summary>Removes all leader epochs that start at or after the log's new end offset.</summary>
@@ -102,15 +121,17 @@ public sealed class LeaderEpochFile
     {
         if (_entries.SequenceEqual(entries)) return;
         _entries = entries;
+        HoldCurrent(Last);
         Store();
     }
 
     internal void Store()
     {
-        if (_stored.SequenceEqual(_entries)) return;
-        var lines = _entries
+        var all = Current > Last ? _entries.Add((Current, NoStart)) : _entries;
+        if (_stored.SequenceEqual(all)) return;
+        var lines = all
             .Select(entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}"));
         TextFile.Replace(_disk, $"{_folder}/{Name}", CheckpointText.Format(lines));
-        _stored = _entries;
+        _stored = all;
     }
 }

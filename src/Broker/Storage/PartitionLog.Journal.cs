@@ -32,6 +32,12 @@ public sealed partial class PartitionLog
     internal void StoreEpoch(int epoch, long startOffset)
     {
         Epochs.Hold(epoch, startOffset);
+        StoreEpochs();
+    }
+
+    /// <summary>Waits until the log's folder has all epochs that are held.</summary>
+    internal void StoreEpochs()
+    {
         Settle();
         Epochs.Store();
     }

@@ -308,7 +308,9 @@ public sealed partial class PartitionLog : IDisposable
     {
         if (original.TopicId != TopicUuid.None) AssignTopicId(original.TopicId);
         RaiseStart(original.StartOffset);
+        Epochs.HoldCurrent(original.Epochs.Current);
         Epochs.Replace(original.Epochs.Entries);
+        Epochs.Store();
         TakeProducersOf(original);
         StoreAborted(original.Aborted);
         Seal();

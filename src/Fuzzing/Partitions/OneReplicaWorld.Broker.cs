@@ -62,8 +62,8 @@ internal sealed partial class OneReplicaWorld
         Note(() => $"broker {Me} starts with {disk}; {settings}");
         _host = new(replica.Recover(disk.Read(), settings, wasShutDown, _isIncomplete), disk);
         // The fence keeps the commands that a restarted replica can't tell to be stale from reaching it.
-        _stored = _stored.RemoveAll(state => disk.LastEpoch <= state.LeaderEpoch && state.LeaderEpoch < _epoch);
-        (_epoch, _known, _mayLackRecords, _waiting) = (disk.LastEpoch, null, _isIncomplete || !wasShutDown, []);
+        _stored = _stored.RemoveAll(state => disk.CurrentEpoch <= state.LeaderEpoch && state.LeaderEpoch < _epoch);
+        (_epoch, _known, _mayLackRecords, _waiting) = (disk.CurrentEpoch, null, _isIncomplete || !wasShutDown, []);
         (_held, _questions, _deletions) = ([], [], []);
         EndRole();
         Require("REPL-HW-5", "a replica starts from its stored high watermark", Committed == disk.Committed);

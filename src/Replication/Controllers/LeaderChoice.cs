@@ -107,6 +107,8 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
             witnesses.All(other => logs[r].HasCommittedOf(logs[other])),
             reporting.Count(other => logs[r].HasCommittedOf(logs[other])),
             witnesses.All(other => logs[r].Contains(logs[other])) ? logs[r].Start : -1,
+            !witnesses.Any(other => logs[other].End > logs[r].End && logs[other].Contains(logs[r])),
+            Math.Max(logs[r].CurrentEpoch.Value, logs[r].LastEpoch.Value),
             logs[r].Recency));
         // Two witnesses include an intact one, so a longer log elsewhere is only an uncommitted tail.
         var isSure = witnesses.Length > 1 && !State.Restarted.IsEmpty;

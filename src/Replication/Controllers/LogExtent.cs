@@ -17,6 +17,10 @@ internal sealed partial record LogExtent(
     /// <summary>The offset below which the replica knows its records to be committed.</summary>
     public long Committed { get; init; }
 
+    /// <inheritdoc cref="ReplicaLog.CurrentEpoch"/>
+    /// <remarks>A broker of an earlier release doesn't report it.</remarks>
+    public LeaderEpoch CurrentEpoch { get; init; } = LeaderEpoch.None;
+
     public bool HasLostAllRecords => IsIncomplete && End == Start;
 
     /// <summary>Whether a consumer might skip lost records without an error.</summary>
@@ -32,6 +36,7 @@ internal sealed partial record LogExtent(
         new(s.Log.Start, s.Log.End, s.Log.Epochs, s.IsIncomplete ? lostBelow : 0, s.IsIncomplete, s.EnteredEpoch)
         {
             Committed = s.HighWatermark,
+            CurrentEpoch = s.Log.CurrentEpoch,
         };
 
     /// <summary>Returns whether another replica loses nothing by becoming a copy of this one, apart from records that

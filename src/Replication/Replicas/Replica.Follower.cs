@@ -89,9 +89,8 @@ public partial class Replica
         var epochs = s.Log.Epochs.TruncateTo(kept);
         if (kept == s.Log.End && epochs.Equals(s.Log.Epochs)) return new(s, []);
 
-        var log = s.Log with
+        var log = s.Log.WithEpochs(epochs) with
         {
-            Epochs = epochs,
             End = kept,
             Flushed = Math.Min(kept, s.Log.Flushed),
             CheckpointedHighWatermark = Math.Min(kept, s.Log.CheckpointedHighWatermark),
@@ -104,7 +103,7 @@ public partial class Replica
     [Rule("REPL-TRUNC-4")]
     protected Step ResetLog(ReplicaState s, long start)
     {
-        var log = new ReplicaLog(LeaderEpochs.Empty, start, start, start, start);
+        var log = new ReplicaLog(LeaderEpochs.Empty, start, start, start, start) { UnlistedEpoch = s.Log.CurrentEpoch };
         return new(s with { Log = log, HighWatermark = start, HasLeftoverEpochs = false },
             WithCheckpoint(s, start, new TruncateFully(start)));
     }
@@ -135,9 +134,21 @@ public partial class Replica
     /// disk.</summary>
     [Rule("REPL-ACK-4")]
     protected virtual Step FetchNext(ReplicaState s) =>
-        new(s, [AcknowledgedEnd(s) < s.Log.End
+        new(WithCurrentEpoch(s), [AcknowledgedEnd(s) < s.Log.End
             ? new Flush(s.Log.End)
             : new Fetch(s.Partition!.Leader, s.Partition.LeaderEpoch, s.Log.End)]);
+
+    /// <summary>A fetch may commit records of an earlier epoch, although another log has different ones from an epoch
+    /// in between. So the follower first stores whose log it follows, for an election that compares the two.</summary>
+    [Rule("REPL-EPOCH-4")]
+    private static ReplicaState WithCurrentEpoch(ReplicaState s)
+    {
+        var (log, epoch) = (s.Log, s.Partition!.LeaderEpoch);
+        var isAllCommitted = log.End <= Math.Max(log.Start, log.CheckpointedHighWatermark);
+        return isAllCommitted || epoch <= log.Epochs.Last.Next || epoch <= log.CurrentEpoch
+            ? s
+            : s with { Log = log with { UnlistedEpoch = epoch } };
+    }
 
     /// <summary>The follower appends the fetched batches if they continue its log. Otherwise, the follower compares its
     /// log with the leader's log again.</summary>
@@ -212,7 +223,7 @@ public partial class Replica
             (epochs, end) = (epochs.Enter(batch.Epoch, end), batch.LastOffset + 1);
         }
         effects.Add(new AppendFetched(s.Log.End, end));
-        return new(s with { Log = s.Log with { Epochs = epochs, End = end } }, effects.DrainToImmutable());
+        return new(s with { Log = s.Log.WithEpochs(epochs) with { End = end } }, effects.DrainToImmutable());
     }
 
     /// <summary>The follower adopts the leader's high watermark, but never beyond the end of its own log. The follower

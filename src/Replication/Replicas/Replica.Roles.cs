@@ -112,7 +112,7 @@ public partial class Replica
         var next = s with
         {
             Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.Elected),
-            Log = s.Log with { Epochs = epochs },
+            Log = s.Log.WithEpochs(epochs),
             Lead = lead,
             IsIncomplete = false,
             HasLeftoverEpochs = false,      // the new epoch replaces them

@@ -37,9 +37,9 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
     public ReplicaState Recover(ReplicaLog log, ReplicaSettings settings, bool cleanly, bool isIncomplete = false)
     {
         // The replica still remembers its last epoch if the records of this epoch are lost.
-        var kept = log with { Epochs = log.Epochs.TruncateTo(log.End).StartAt(log.Start) };
+        var kept = log.WithEpochs(log.Epochs.TruncateTo(log.End).StartAt(log.Start));
         var highWatermark = Math.Clamp(log.CheckpointedHighWatermark, log.Start, log.End);
-        return new(kept, settings, ReplicaPhase.Offline, highWatermark, null, BrokerSet.Empty, log.Epochs.Last,
+        return new(kept, settings, ReplicaPhase.Offline, highWatermark, null, BrokerSet.Empty, log.CurrentEpoch,
             !cleanly || isIncomplete, null, LeaderEpoch.None)
         {
             IsIncomplete = isIncomplete,

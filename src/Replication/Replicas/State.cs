@@ -17,6 +17,18 @@ public sealed partial record ReplicaLog(
 
     public bool IsEmpty => Start == End;
 
+    /// <summary>The <see cref="CurrentEpoch"/> if <see cref="Epochs"/> lacks it, or else None.</summary>
+    internal LeaderEpoch UnlistedEpoch { get; init; } = LeaderEpoch.None;
+
+    /// <summary>Like ZAB's currentEpoch: the log is a prefix of the log of this epoch's leader, or of a later
+    /// leader's. It never falls.</summary>
+    internal LeaderEpoch CurrentEpoch => UnlistedEpoch > Epochs.Last ? UnlistedEpoch : Epochs.Last;
+
+    /// <summary>Replaces the leader epochs, and keeps the <see cref="CurrentEpoch"/>.</summary>
+    [Rule("REPL-EPOCH-4")]
+    internal ReplicaLog WithEpochs(LeaderEpochs epochs) =>
+        this with { Epochs = epochs, UnlistedEpoch = CurrentEpoch > epochs.Last ? CurrentEpoch : LeaderEpoch.None };
+
     /// <inheritdoc/>
     public override string ToString() => $"[{Start},{End}) epochs {Epochs}";
 }

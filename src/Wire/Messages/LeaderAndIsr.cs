@@ -167,6 +167,7 @@ internal sealed class ReportedLog
     public int KnownEpoch;
     public ReportedEpoch[] Epochs = [];
     public long Committed;
+    public int CurrentEpoch = -1;
 
     public static Layout<ReportedLog> Layout { get; } = new()
     {
@@ -179,6 +180,7 @@ internal sealed class ReportedLog
         { Int, m => ref m.KnownEpoch },
         { Array(ReportedEpoch.Layout), m => ref m.Epochs },
         { Long, m => ref m.Committed, "4+", 0 },
+        { Int, m => ref m.CurrentEpoch, "4+", 1 },
     };
 }
 

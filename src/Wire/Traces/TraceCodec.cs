@@ -94,6 +94,8 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(17, typeof(InitRequested), nameof(InitRequested.Connection))]
 [AddedInFormat(17, typeof(AddRequested), nameof(AddRequested.Connection))]
 [AddedInFormat(17, typeof(EndRequested), nameof(EndRequested.Connection))]
+[AddedInFormat(18, typeof(ReplicaLog), nameof(ReplicaLog.UnlistedEpoch))]
+[AddedInFormat(18, typeof(LogExtent), nameof(LogExtent.CurrentEpoch))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -16,7 +16,12 @@ internal sealed partial record ReplicaDisk(long Start, long End, long Flushed, l
     /// <summary>The records from <see cref="Start"/> on, or null in a world that knows only offsets.</summary>
     public Sequence<HistoryRecord>? Records { get; init; }
 
+    /// <summary>The latest epoch that the file has had, if its other entries lack it.</summary>
+    public LeaderEpoch UnlistedEpoch { get; init; } = LeaderEpoch.None;
+
     public LeaderEpoch LastEpoch => EpochAt(long.MaxValue);
+
+    public LeaderEpoch CurrentEpoch => UnlistedEpoch > LastEpoch ? UnlistedEpoch : LastEpoch;
 
     /// <summary>The end of the records that the files show to be committed.</summary>
     public long Committed => Math.Clamp(Checkpoint, Start, End);
@@ -27,10 +32,12 @@ internal sealed partial record ReplicaDisk(long Start, long End, long Flushed, l
         new(log.Start, log.End, log.Flushed, log.CheckpointedHighWatermark, log.Epochs.Entries, [])
         {
             Records = records,
+            UnlistedEpoch = log.UnlistedEpoch,
         };
 
     /// <summary>Returns the log state that a starting broker would read from this simulated disk.</summary>
-    public ReplicaLog Read() => new(LeaderEpochs.Of([.. Epochs]), Start, End, Flushed, Checkpoint);
+    public ReplicaLog Read() =>
+        new(LeaderEpochs.Of([.. Epochs]), Start, End, Flushed, Checkpoint) { UnlistedEpoch = UnlistedEpoch };
 
     /// <summary>Returns a leader's response to a fetch, which has a batch for each leader epoch.</summary>
     public (FetchAnswered Answer, Sequence<HistoryRecord> Records) Read(AnswerFetch answer)
@@ -71,7 +78,12 @@ internal sealed partial record ReplicaDisk(long Start, long End, long Flushed, l
     public ReplicaDisk AddAll(IEnumerable<HistoryRecord> records, long end) =>
         this with { End = end, Records = records.Aggregate(Records, (log, record) => log?.Add(record)) };
 
-    public ReplicaDisk Enter(EpochStart epoch) => this with { Epochs = EpochsBelow(epoch.StartOffset).Add(epoch) };
+    public ReplicaDisk Enter(EpochStart epoch) =>
+        (this with { Epochs = EpochsBelow(epoch.StartOffset).Add(epoch) }).Remember(CurrentEpoch);
+
+    /// <summary>Stores the log's current epoch, which must be no earlier than before.</summary>
+    public ReplicaDisk Remember(LeaderEpoch current) =>
+        this with { UnlistedEpoch = current > LastEpoch ? current : LeaderEpoch.None };
 
     public ReplicaDisk RestartAt(long offset) =>
         EmptyAt(offset) with { Checkpoint = Checkpoint, Records = Records is null ? null : [] };

@@ -1,3 +1,4 @@
+using Reference.Replication;
 using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Nodes;
@@ -84,6 +85,7 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
             case DeleteLog:
                 IsDeleted = true;
                 Cut(Disk.RestartAt(0) with { Checkpoint = 0 });
+                Disk = Disk.Remember(LeaderEpoch.None);
                 break;
             case MoveLogStart e: Disk = Disk.DeleteBelow(e.Start); break;
             case CheckpointHighWatermark e: Disk = Disk with { Checkpoint = e.Offset }; break;
@@ -92,7 +94,8 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
                 throw new InvalidOperationException("the replica acts on a batch before it knows the log's producers");
             case ReadProducers e: AwaitsProducers = e.Waiting; break;
             case SetAlarm e: Node = Node with { Timers = Node.Timers.Remove(e.Alarm).Add(e.Alarm) }; break;
-            case Fetch or AskEpochEnd: Node = Node with { Request = effect }; break;
+            case Fetch: Node = Node with { Request = effect, Disk = Disk.Remember(Node.State.Log.CurrentEpoch) }; break;
+            case AskEpochEnd: Node = Node with { Request = effect }; break;
             case StopFetching: Node = Node with { Request = null }; break;
             case AnswerFetch e: ToFollower = e; break;
             case AnswerProduce e: ToProducers = ToProducers.Add(e); break;
@@ -112,5 +115,6 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
         ?? Objection.OfModel(checks, core, core.Me, Before, Input, Taken);
 
     /// <summary>A flush that began before a truncation is never reported.</summary>
-    private void Cut(ReplicaDisk rest) => Node = Node with { Disk = rest, FlushingTo = null };
+    private void Cut(ReplicaDisk rest) =>
+        Node = Node with { Disk = rest.Remember(Disk.CurrentEpoch), FlushingTo = null };
 }

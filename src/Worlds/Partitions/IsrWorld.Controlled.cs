@@ -57,6 +57,7 @@ public sealed partial record IsrWorld
         var log = broker.State.Log with
         {
             Epochs = isNoticed ? broker.State.Log.Epochs : broker.State.Log.Epochs.TruncateTo(kept),
+            UnlistedEpoch = isNoticed ? broker.State.Log.UnlistedEpoch : LeaderEpoch.None,
             End = kept,
             Flushed = Math.Min(kept, broker.State.Log.Flushed),
             CheckpointedHighWatermark = Math.Min(kept, broker.State.HighWatermark),

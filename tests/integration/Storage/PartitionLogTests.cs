@@ -25,6 +25,29 @@ public class PartitionLogTests : LogOnDisk
         return written;
     }
 
+    [Fact, Trait("Rule", "REPL-EPOCH-4")]
+    public void The_current_epoch_outlasts_truncations_and_records_of_earlier_epochs()
+    {
+        using (var log = Open(new()))
+        {
+            Fill(log, 1);
+            log.StoreEpoch(5, 3);
+            log.Append(Batch(3, 3, epoch: 5));
+            log.TruncateTo(3);
+            Assert.Equal($"0\n2\n0 0\n5 {long.MaxValue}\n", File.ReadAllText(FullPath("t-0/leader-epoch-checkpoint")));
+            log.Epochs.HoldCurrent(9);
+            log.StoreEpoch(7, 3);
+            log.Append(Batch(3, 3, epoch: 7));
+            log.Seal();
+        }
+
+        using var reopened = Open(new());
+        Assert.Equal([(0, 0), (7, 3)], reopened.Epochs.Entries);
+        Assert.Equal(9, reopened.Epochs.Current);
+        reopened.StoreEpoch(9, 6);
+        Assert.Equal("0\n3\n0 0\n7 3\n9 6\n", File.ReadAllText(FullPath("t-0/leader-epoch-checkpoint")));
+    }
+
     [Fact]
     public void The_files_of_a_log_have_Kafkas_format()
     {

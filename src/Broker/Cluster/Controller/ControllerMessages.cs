@@ -179,6 +179,7 @@ public static class ControllerMessages
         log.LostBelow, log.IsIncomplete, new(log.KnownEpoch))
     {
         Committed = log.Committed,
+        CurrentEpoch = new(log.CurrentEpoch),
     };
 
     private static PartitionOrder Outline(string topic, Guid id, int index, int leader) =>

@@ -21,6 +21,7 @@ internal sealed class ReplicaIoChecks(MonitoredServer host, BrokerSettings setti
     private readonly List<ReplicaIoChecks> _answeredMeanwhile = [];
     private ReplicaEffect? _request;
     private LeaderEpochs? _checkedEpochs;
+    private LeaderEpoch _checkedCurrent = LeaderEpoch.None;
     private (WriteIsr Write, ZnodeTreeVersion Since)? _isrWrite;
 
     public ReplicaState State { get; private set; } = first;
@@ -78,6 +79,7 @@ internal sealed class ReplicaIoChecks(MonitoredServer host, BrokerSettings setti
                 Await(null);
                 if (input is FetchAnswered) Answered?.Invoke();
                 if (!before.Log.Epochs.Equals(_checkedEpochs)) CheckFiles(before);
+                if (input is FetchAnswered) CheckCurrentEpoch(before.Log);
                 break;
             case EpochEndAnswered:
                 Await(null);
@@ -164,6 +166,15 @@ internal sealed class ReplicaIoChecks(MonitoredServer host, BrokerSettings setti
 
         void Report(string what) =>
             host.Report(ServerIoProperties.StoredIsWhatWasAsked, $"{id} has the log {s.Log}, but {what}");
+    }
+
+    private void CheckCurrentEpoch(ReplicaLog log)
+    {
+        if (log.UnlistedEpoch == LeaderEpoch.None || log.UnlistedEpoch == _checkedCurrent || log.IsEmpty) return;
+        _checkedCurrent = log.UnlistedEpoch;
+        if (!Files.AfterPowerLoss(host.Random).Epochs.Exists(entry => entry.Epoch >= log.CurrentEpoch.Value))
+            host.Report(ServerIoProperties.StoredIsWhatWasAsked,
+                $"{id} has fetched, but after a power failure its current epoch would be below {log.CurrentEpoch}");
     }
 
     private static int EpochAt(List<(int Epoch, long Start)> epochs, long offset) =>

@@ -106,6 +106,22 @@ public class LeaderChoiceTests
         Assert.Equal(B, State.Leader);
     }
 
+    [Theory, Trait("Rule", "CTRL-LEAD-12")]
+    [InlineData("0 0 90 0@0", 2, "0 0 60 0@0 1@50", 1, 2)]      // epoch 2 may have committed the records of epoch 0
+    [InlineData("0 0 90 0@0", 2, "0 0 60 0@0 1@50", 3, 3)]
+    [InlineData("0 0 50 0@0", 2, "0 0 60 0@0 1@50", 1, 3)]
+    public void The_current_epoch_decides_between_logs_that_fork(string a, int epochOfA, string b, int epochOfB,
+        int leader)
+    {
+        StopAll(minInSync: 2, isr: [A, B]);
+
+        Start(A, a, currentEpoch: epochOfA);
+        Start(B, b, currentEpoch: epochOfB);
+        EndWait();
+
+        Assert.Equal(leader, State.Leader.Value);
+    }
+
     [Fact, Trait("Rule", "CTRL-ELR-1")]
     public void A_witness_stays_eligible_when_a_longer_log_from_outside_the_ISR_is_elected()
     {
@@ -231,9 +247,9 @@ public class LeaderChoiceTests
         Assert.Equal((BrokerId.None, isr?.Count ?? 3), (State.Leader, State.Isr.Count));
     }
 
-    private void Start(BrokerId id, string log, bool tailKept = true)
+    private void Start(BrokerId id, string log, bool tailKept = true, int currentEpoch = -1)
     {
-        _cluster.Nodes[id].Log = LogOf(log);
+        _cluster.Nodes[id].Log = LogOf(log) with { CurrentEpoch = new(currentEpoch) };
         _cluster.Start(id, tailKept, reportsRestart: true);
         _cluster.Run();
     }
