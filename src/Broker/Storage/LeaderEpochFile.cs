@@ -32,7 +32,7 @@ public sealed class LeaderEpochFile
     /// <summary>The latest leader epoch in the file, or −1 if the file contains none.</summary>
     public int Last => _entries.IsEmpty ? -1 : _entries[^1].Epoch;
 
-    /// <summary>The latest leader epoch that the file has ever had, or −1.</summary>
+    /// <summary>The log's current epoch (REPL-EPOCH-4), or −1.</summary>
     internal int Current { get; private set; }
 
     /// <summary>Opens the leader epoch file of a log. If the file is missing, the log has no leader epochs.</summary>
@@ -93,11 +93,17 @@ public sealed class LeaderEpochFile
     [Rule("LOG-DIR-9")]
     internal void AlignWithLog(List<(int Epoch, long StartOffset)> inLog, long endOffset)
     {
-        var before = _entries;
         foreach (var (epoch, offset) in inLog)
             if (LastBefore(offset + 1) != epoch) Hold(epoch, offset);
         if (LastBefore(endOffset) != inLog[^1].Epoch) _entries = _entries.RemoveAll(e => e.Epoch > inLog[^1].Epoch);
-        if (!_entries.SequenceEqual(before)) Current = Last;        // The file spoke of another log.
+    }
+
+    /// <summary>Forgets the epochs after a log's last record, also as the current one. The file stays as it
+    /// is until <see cref="Store"/>.</summary>
+    internal void ForgetFrom(long endOffset)
+    {
+        _entries = _entries.RemoveAll(entry => entry.StartOffset >= endOffset);
+        Current = Last;
     }
 
     /// <summary>Removes all leader epochs that start at or after the log's new end offset.</summary>
@@ -122,7 +128,8 @@ public sealed class LeaderEpochFile
         if (_entries.SequenceEqual(entries)) return;
         _entries = entries;
         HoldCurrent(Last);
-        Store();
+        // An epoch that was only held has a note in the journal, which keeps it as the current one.
+        if (!_stored.Where(line => line.StartOffset != NoStart).SequenceEqual(entries)) Store();
     }
 
     internal void Store()

@@ -125,6 +125,7 @@ public sealed partial class LogFolder
         ReportLost(isAnotherOffline);
         RecoverCheckpoints();
         ApplyJournal(found, settingsOf);
+        if (!TailKept && RestoredFolder.MayBeMixed(_disk)) RestoredFolder.ForgetEmptyEpochs(_logs.Values);
         if (_disk.Exists(RestoredFolder.Mark)) _restored.UnionWith(_logs.Keys);
         if (TailKept) MarkTailKept();
         if (TailKept && _logs.Values.All(log => log.Settings.FlushMessages <= 1)) FlushMark.Set();

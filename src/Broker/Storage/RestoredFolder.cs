@@ -29,6 +29,17 @@ internal static class RestoredFolder
         foreach (var partition in found.Partitions) DeleteIndexes(disk, $"{partition}");
     }
 
+    /// <summary>An epoch without records may have begun after a log was copied. As its current epoch, it would speak
+    /// for records that the broker had cut by then.</summary>
+    public static void ForgetEmptyEpochs(IEnumerable<PartitionLog> logs)
+    {
+        foreach (var log in logs.Where(log => log.StartOffset < log.EndOffset))
+        {
+            log.Epochs.ForgetFrom(log.EndOffset);
+            log.StoreEpochs();
+        }
+    }
+
     /// <summary>Deletes the indexes so that they are rebuilt. A backup copies each file at a different time.</summary>
     private static void DeleteIndexes(IDisk disk, string folder)
     {

@@ -107,14 +107,21 @@ internal readonly record struct LeaderChoice(PartitionId Partition, ImmutableArr
             witnesses.All(other => logs[r].HasCommittedOf(logs[other])),
             reporting.Count(other => logs[r].HasCommittedOf(logs[other])),
             witnesses.All(other => logs[r].Contains(logs[other])) ? logs[r].Start : -1,
-            !witnesses.Any(other => logs[other].End > logs[r].End && logs[other].Contains(logs[r])),
-            Math.Max(logs[r].CurrentEpoch.Value, logs[r].LastEpoch.Value),
+            RankInFork(logs[r], [.. witnesses.Select(other => logs[other])]),
             logs[r].Recency));
         // Two witnesses include an intact one, so a longer log elsewhere is only an uncommitted tail.
         var isSure = witnesses.Length > 1 && !State.Restarted.IsEmpty;
         return reporting.Where(r => logs[r].IsAheadOf(logs[best]) && !(isSure && logs[best].HasCommittedOf(logs[r])))
             .DefaultIfEmpty(best).MaxBy(r => logs[r].Recency);
     }
+
+    /// <summary>Ranks a witness's log if the logs fork. A log whose current epoch is no earlier than an intact one's is
+    /// a prefix of a log with all committed records. So it has them all, or else the intact log extends it.</summary>
+    [Rule("CTRL-LEAD-12")]
+    private static (bool IsLongest, LeaderEpoch CurrentEpoch) RankInFork(LogExtent log, LogExtent[] all) =>
+        all.Any(one => all.All(one.Contains)) || all.Any(one => one.CurrentEpoch < one.LastEpoch)
+            ? default
+            : (!all.Any(other => other.End > log.End && other.Contains(log)), log.CurrentEpoch);
 
     /// <summary>Returns the replica whose log contains all the others, once all have reported. Returns null if a
     /// replica has lost its whole log, because that log may be the longest, on a disk that isn't mounted.</summary>

@@ -21,7 +21,7 @@ public sealed partial record ReplicaLog(
     internal LeaderEpoch UnlistedEpoch { get; init; } = LeaderEpoch.None;
 
     /// <summary>Like ZAB's currentEpoch: the log is a prefix of the log of this epoch's leader, or of a later
-    /// leader's. It never falls.</summary>
+    /// leader's.</summary>
     internal LeaderEpoch CurrentEpoch => UnlistedEpoch > Epochs.Last ? UnlistedEpoch : Epochs.Last;
 
     /// <summary>Replaces the leader epochs, and keeps the <see cref="CurrentEpoch"/>.</summary>

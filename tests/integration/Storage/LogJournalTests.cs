@@ -69,6 +69,22 @@ public sealed class LogJournalTests
         Assert.Equal("0\n2\n1 0\n4 1\n", TextFile.Read(_disk, "t-0/leader-epoch-checkpoint"));
     }
 
+    [Theory, InlineData(false, 4), InlineData(true, 1), Trait("Rule", "REPL-EPOCH-4")]
+    public void The_current_epoch_outlasts_a_truncation_but_not_a_restore(bool isRestored, int epoch)
+    {
+        var folder = Open(_disk);
+        Append(Lead(folder, T0, 1));
+        Lead(folder, T0, 4).TruncateTo(1);
+        Lead(folder, T1, 4).TruncateTo(0);
+        folder.FlushJournal();
+
+        if (isRestored) TextFile.Replace(_disk, RestoredFolder.Mark, "");
+        _disk.LosePower(new(1));
+
+        Assert.Equal(epoch, Open(_disk).Logs[T0].Epochs.Current);
+        Assert.DoesNotContain("t-1", _disk.List(""));
+    }
+
     [Fact, Trait("Rule", "LOG-JOURNAL-2"), Trait("Rule", "LOG-JOURNAL-3")]
     public void A_power_failure_at_any_moment_loses_no_epoch_and_no_record_that_was_on_disk()
     {

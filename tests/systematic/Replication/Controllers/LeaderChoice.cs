@@ -110,6 +110,8 @@ public class LeaderChoiceTests
     [InlineData("0 0 90 0@0", 2, "0 0 60 0@0 1@50", 1, 2)]      // epoch 2 may have committed the records of epoch 0
     [InlineData("0 0 90 0@0", 2, "0 0 60 0@0 1@50", 3, 3)]
     [InlineData("0 0 50 0@0", 2, "0 0 60 0@0 1@50", 1, 3)]
+    [InlineData("0 0 90 0@0", 2, "0 0 90 0@0", 3, 2)]           // equal logs follow the assignment
+    [InlineData("0 0 90 0@0", 2, "0 0 60 0@0 1@50", -1, 3)]     // an earlier release may have followed epoch 3
     public void The_current_epoch_decides_between_logs_that_fork(string a, int epochOfA, string b, int epochOfB,
         int leader)
     {
