@@ -125,7 +125,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         LeftOut("no-flush-deadline", "An append doesn't start the time of flush.ms.",
             "Broker.Partitions.HostedPartition", "OnAppended", "SetFlushDeadline"),
         LeftOut("unstored-epoch", "A new leader epoch stays in memory.",
-            "Broker.Storage.PartitionLog", "StoreEpoch", "Store"),
+            "Broker.Storage.PartitionLog", "StoreEpochs", "Store"),
         LeftOut("stale-checkpoint", "The checkpoint file keeps its old high watermarks.",
             "Broker.Partitions.Checkpoints", "NoteHighWatermark", "NoteHighWatermark"),
         LeftOut("unstored-members", "An ensemble server logs a reconfig without its members.",

@@ -79,7 +79,7 @@ internal sealed class ReplicaIoChecks(MonitoredServer host, BrokerSettings setti
                 Await(null);
                 if (input is FetchAnswered) Answered?.Invoke();
                 if (!before.Log.Epochs.Equals(_checkedEpochs)) CheckFiles(before);
-                if (input is FetchAnswered) CheckCurrentEpoch(before.Log);
+                if (input is FetchAnswered) CheckCurrentEpoch(before);
                 break;
             case EpochEndAnswered:
                 Await(null);
@@ -168,9 +168,11 @@ internal sealed class ReplicaIoChecks(MonitoredServer host, BrokerSettings setti
             host.Report(ServerIoProperties.StoredIsWhatWasAsked, $"{id} has the log {s.Log}, but {what}");
     }
 
-    private void CheckCurrentEpoch(ReplicaLog log)
+    /// <summary>Checks only an epoch that the replica follows. One that it has led may be in the journal.</summary>
+    private void CheckCurrentEpoch(ReplicaState s)
     {
-        if (log.UnlistedEpoch == LeaderEpoch.None || log.UnlistedEpoch == _checkedCurrent || log.IsEmpty) return;
+        var log = s.Log;
+        if (log.UnlistedEpoch != s.Partition?.LeaderEpoch || log.UnlistedEpoch == _checkedCurrent) return;
         _checkedCurrent = log.UnlistedEpoch;
         if (!Files.AfterPowerLoss(host.Random).Epochs.Exists(entry => entry.Epoch >= log.CurrentEpoch.Value))
             host.Report(ServerIoProperties.StoredIsWhatWasAsked,
