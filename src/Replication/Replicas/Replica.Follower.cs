@@ -116,7 +116,7 @@ public partial class Replica
 
     /// <summary>Makes the follower start fetching. Called once the follower's log contains nothing that differs from
     /// the leader's log.</summary>
-    protected Step StartFetching(ReplicaState s) => DropLeftoverEpochs(s with
+    protected Step StartFetching(ReplicaState s) => DropLeftoverEpochs(WithCurrentEpoch(s) with
     {
         Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsAgree),
         AskedEpoch = LeaderEpoch.None,
@@ -134,7 +134,7 @@ public partial class Replica
     /// disk.</summary>
     [Rule("REPL-ACK-4")]
     protected virtual Step FetchNext(ReplicaState s) =>
-        new(WithCurrentEpoch(s), [AcknowledgedEnd(s) < s.Log.End
+        new(s, [AcknowledgedEnd(s) < s.Log.End
             ? new Flush(s.Log.End)
             : new Fetch(s.Partition!.Leader, s.Partition.LeaderEpoch, s.Log.End)]);
 
@@ -144,8 +144,7 @@ public partial class Replica
     private static ReplicaState WithCurrentEpoch(ReplicaState s)
     {
         var (log, epoch) = (s.Log, s.Partition!.LeaderEpoch);
-        var isAllCommitted = log.End <= Math.Max(log.Start, log.CheckpointedHighWatermark);
-        return isAllCommitted || epoch <= log.Epochs.Last.Next || epoch <= log.CurrentEpoch
+        return log.End <= s.HighWatermark || epoch <= log.Epochs.Last.Next || epoch <= log.CurrentEpoch
             ? s
             : s with { Log = log with { UnlistedEpoch = epoch } };
     }
@@ -165,7 +164,7 @@ public partial class Replica
         if (MayHaveMissedForgotten(s, i)) return CopyAnew(s, i);
 
         return AppendBatches(NoteCopying(s, i), i.Batches)
-            .Then(next => AdoptLeaderOffsets(next, i.HighWatermark, i.LogStart))
+            .Then(next => AdoptLeaderOffsets(WithCurrentEpoch(next), i.HighWatermark, i.LogStart))
             .Then(FetchNext);
     }
 

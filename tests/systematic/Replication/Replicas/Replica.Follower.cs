@@ -17,6 +17,26 @@ public class ReplicaFollowerTests
             Recovered(ReplicaLog.Empty).Take(new LeaderAndIsrReceived(State(2, 3, All), All, 1000)).Effects);
     }
 
+    [Theory, Trait("Rule", "REPL-EPOCH-4")]
+    [InlineData(1, 4, 3), InlineData(1, 5, 1), InlineData(2, 4, 2)]
+    public void A_follower_stores_its_epoch_only_if_it_may_commit_records_from_before_the_last_one(
+        int epochOfLog, long highWatermark, int current)
+    {
+        var following = Recovered(Log(5, At(epochOfLog, 0)) with { CheckpointedHighWatermark = highWatermark })
+            .After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000)).After(End(epochOfLog, epochOfLog, 8));
+
+        Assert.Equal(current, following.Log.CurrentEpoch.Value);
+    }
+
+    [Fact, Trait("Rule", "REPL-EPOCH-4")]
+    public void A_follower_stores_its_epoch_when_it_copies_committed_records_of_an_earlier_one()
+    {
+        var following = Recovered(ReplicaLog.Empty).After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000))
+            .After(new FetchAnswered(new(3), 0, ReplicaError.None, 5, 0, [new(new(1), 0, 4)]));
+
+        Assert.Equal((5, 3), (following.HighWatermark, following.Log.CurrentEpoch.Value));
+    }
+
     [Fact, Trait("Rule", "REPL-DISK-1")]
     public void A_log_with_missing_records_is_replaced_by_the_leaders_log()
     {
