@@ -11,7 +11,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public class ForkedLogsTests
 {
     [Theory, InlineData(2), InlineData(3), Trait("Rule", "CTRL-LEAD-12"), Trait("Rule", "REPL-EPOCH-4")]
-    public void Any_two_reports_elect_a_log_with_all_committed_records_despite_one_old_disk(int replicas)
+    public void LeaderChoice_keeps_all_committed_records_if_one_replica_restarts_from_an_old_backup(int replicas)
     {
         var forks = 0;
         for (var seed = 0; seed < 200; seed++)
