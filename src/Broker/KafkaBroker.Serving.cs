@@ -64,12 +64,14 @@ public sealed partial class KafkaBroker
         // A program that hosts a broker and brings its own loggers also decides their levels.
         var loggers = logs is LogLevels levels ? new LoggerRequests(settings.BrokerId, levels) : null;
         var transactions = StartTransactions(topics);
+        var hanging = new HangingTransactionSweep(cluster, partitions, _transactions!, _verificationLinks!);
+        cluster.Background.Run(hanging.RunAsync(GroupClock ?? clock, _closing.Token));
         _quotas = new(settings.Quotas, clock, _audit);
         _quotas.Follow(cluster);
         var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
             new CredentialRequests(cluster), new QuotaRequests(cluster, _quotas), loggers,
             new FeatureRequests(cluster, _features!, clock), new TransactionSearch(_transactions!, clock),
-            _toControllers);
+            hanging, _toControllers);
         return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
             new ConfigAlteration(settings, cluster, changed: () => { }) { Stored = partitions.FollowSettings },
             _producerIds, groups, new ConsumerZnodes(cluster),

@@ -213,7 +213,8 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
         For(Apis.AllocateProducerIds, (r, _) => controller.AllocateProducerIdsAsync(r))
             .OnCluster(ClusterAction, (_, e) => new() { Error = e }),
         // With Alter, an operator aborts a hanging transaction.
-        For(Apis.WriteTxnMarkers, (r, _, to) => to.Coordinators.Markers.WriteAsync(r))
+        For(Apis.WriteTxnMarkers, (r, _, to) =>
+                r.Question is { } question ? to.Hanging.AnswerAsync(question) : to.Coordinators.Markers.WriteAsync(r))
             .Whole((_, rights) => rights.MayOnCluster(Alter)
                 || rights.DemandOnCluster(ClusterAction), ResourceType.Cluster, Refusals.Of),
     ];
@@ -327,4 +328,5 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
 /// <see cref="RequestDispatch"/> doesn't take them.</summary>
 internal sealed record InnerHandlers(OperatorRequests Partitions, Contacts Contacts, TransactionApis Transactions,
     TransactionHost Coordinators, AclRequests Acls, CredentialRequests Credentials, QuotaRequests Quotas,
-    LoggerRequests? Loggers, FeatureRequests Features, TransactionSearch Search, ControllerDialer? Controllers);
+    LoggerRequests? Loggers, FeatureRequests Features, TransactionSearch Search, HangingTransactionSweep Hanging,
+    ControllerDialer? Controllers);

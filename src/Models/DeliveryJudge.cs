@@ -36,10 +36,12 @@ internal sealed class DeliveryJudge
             M.__default.JudgeResponse(Of(_ended, (answer.Partition, marker.Producer)), PartOf(marker.Producer)),
             $"the result {answer.Result} for a marker of {marker.Producer}");
 
-    /// <summary>Judges a marker or a successful verification as a partition's replica receives it.</summary>
+    /// <summary>Judges a marker or a successful verification as a partition's replica receives it. The abort of a
+    /// hanging transaction comes from the leader itself.</summary>
     public Refusal? Refuses(PartitionId partition, ReplicaState was, ReplicaInput input)
     {
-        if (input is ProduceReceived { Idempotent: { IsMarker: true } marker } request)
+        if (input is ProduceReceived { Idempotent: { IsMarker: true } marker } request
+            && request.Fence?.LastOffset is null)
             return Refused(
                 M.__default.JudgeMarker(
                     Of(_sent, (partition, new(marker.ProducerId, marker.Epoch), marker.CoordinatorEpoch)),

@@ -134,6 +134,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     {
         Term = new(State.Epoch),
         RaisesEpoch = marker.EndsEarlierEpoch,
+        Fence = marker.Fence,
     });
 
     private void Report(long number, ErrorCode error) => Take(error == ErrorCode.None

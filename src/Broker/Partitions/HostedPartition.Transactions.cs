@@ -1,4 +1,5 @@
 using Reference.Replication.Replicas;
+using Reference.Replication.Transactions;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using AbortedTransaction = Reference.Wire.Messages.AbortedTransaction;
@@ -33,6 +34,10 @@ public sealed partial class HostedPartition
             CurrentTxnStartOffset = one.Value.TransactionStart,
         }),
     ];
+
+    /// <summary>Returns the transactions that are open here, if this replica leads.</summary>
+    internal IEnumerable<OpenPart> OpenTransactions() =>
+        IsDeleted ? [] : HangingTransactions.OpenIn(id, State, log.Producers.Known, Transactions);
 
     /// <summary>Forgets the producers that have been idle for too long. Their age comes from the broker's clock,
     /// because a producer may give its records any time. A file may have been written before or after a jump of that

@@ -23,6 +23,9 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
     /// <inheritdoc cref="ProduceReceived.RaisesEpoch"/>
     public bool RaisesEpoch { get; init; }
 
+    /// <summary>May change until <see cref="Appending"/> is called.</summary>
+    public MarkerFence? Fence { get; set; }
+
     /// <summary>Called just before the marker is appended.</summary>
     public Action? Appending { get; init; }
 
@@ -60,8 +63,8 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
         Appending?.Invoke();
         _token = host.NextToken();
         host.ExpectAppendResult(_token, this);
-        partition.Produce(
-            ControlBatch.Of(marker, host.Clock.WallMs), new(_token, 1, Acks.All, marker) { RaisesEpoch = RaisesEpoch });
+        partition.Produce(ControlBatch.Of(marker, host.Clock.WallMs),
+            new(_token, 1, Acks.All, marker) { RaisesEpoch = RaisesEpoch, Fence = Fence });
         if (!IsCompleted) host.Timers.StartTimeout(this, timeoutMs);
     }
 

@@ -82,12 +82,19 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, ILo
         }
     }
 
+    [Rule("REPL-TXN-10")]
     private async Task VerifyAsync(HostedPartition partition, VerifyTransaction order, TransactionClaim claim)
     {
         var mustAsk = claim.AddsPartition || host.Live.TransactionPartitionVerificationEnable;
+        var leaderEpoch = partition.State.EnteredEpoch;
+        if (order.IsInherited) claim = claim with { AddsPartition = false, IsInherited = true };
         var error = mustAsk && host.Verifier is { } verify
             ? await verify(claim, order.ProducerId, order.Epoch, partition.Id).ConfigureAwait(false)
             : ErrorCode.None;
+        // A deposed leader has missed its transaction's marker, which is no reason to fail the producer's next one.
+        if (order.IsInherited && error == ErrorCode.InvalidTxnState
+            && await StillLeadsAsync(partition.Id, leaderEpoch).ConfigureAwait(false) is not true)
+            error = ErrorCode.NotLeaderOrFollower;
         Report(partition, new TransactionVerified(order.Token, (ReplicaError)error));
     }
 

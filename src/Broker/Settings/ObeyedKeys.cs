@@ -286,7 +286,7 @@ internal static class ObeyedKeys
             (s, n) => s with { TransactionMaxTimeoutMs = (int)n }, "The longest timeout that a producer may ask for."),
         Number("transaction.abort.timed.out.transaction.cleanup.interval.ms", Int(1),
             s => s.TransactionTimeoutCheckIntervalMs, (s, n) => s with { TransactionTimeoutCheckIntervalMs = (int)n },
-            "How often the broker aborts transactions that have been open too long."),
+            "How often the broker aborts transactions that have been open too long, or that hang."),
         Number("transactional.id.expiration.ms", Int(1), s => s.TransactionalIdExpirationMs,
             (s, n) => s with { TransactionalIdExpirationMs = n }, "How long an unused transactional id is kept."),
         Number("transaction.remove.expired.transaction.cleanup.interval.ms", Int(1),

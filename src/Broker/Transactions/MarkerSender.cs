@@ -10,6 +10,7 @@ using Reference.Replication.Transactions;
 using Reference.Wire.Messages;
 using Reference.Wire.Offsets;
 using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+using MarkerFence = Reference.Replication.Replicas.MarkerFence;
 
 namespace Reference.Broker.Transactions;
 
@@ -19,7 +20,8 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
 {
     private const sbyte VersionThatRaisesEpochs = 2;
 
-    private readonly Dictionary<(PartitionId, TransactionMarker), Task<ErrorCode>> _waiting = [];
+    private readonly Dictionary<(PartitionId, TransactionMarker), (InternalMarker Append, Task<ErrorCode> Result)>
+        _waiting = [];
 
     /// <summary>Sends a marker once, with one request to each leader. Returns a task for each of these.</summary>
     public IEnumerable<Task<(PartitionId Partition, MarkerResult Result)[]>> Send(
@@ -29,7 +31,7 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         return
         [
             .. partitions.GroupBy(partition => CoordinatorLookup.LeaderOf(view, partition)).Select(led =>
-                led.Key is { } leader ? SendAsync(leader, marker, [.. led]) : FindDeletedAsync([.. led])),
+                led.Key is { } leader ? SendAsync(view, leader, marker, [.. led]) : FindDeletedAsync([.. led])),
         ];
     }
 
@@ -42,9 +44,25 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         return new() { Markers = await results.ConfigureAwait(false) };
     }
 
-    private async Task<(PartitionId, MarkerResult)[]> SendAsync(
-        int leader, TransactionMarker marker, PartitionId[] partitions)
+    /// <summary>Appends markers to partitions that this broker leads, and returns the result of each.</summary>
+    public Task<ErrorCode[]> AppendAsync(IEnumerable<(PartitionId Partition, TransactionMarker Marker)> markers)
     {
+        Queue<InternalMarker> appends = [];
+        var results = Task.WhenAll([.. markers.Select(one => AppendAsync(one.Partition, one.Marker, appends))]);
+        groups.Partitions.Post(new TxnMarkerAppender(groups.Partitions, appends));
+        return results;
+    }
+
+    [Rule("TXN-MARK-3")]
+    private static int[]? LeaderEpochsOf(ClusterView view, TransactionMarker marker, TopicPartitions[] topics) =>
+        marker.EndsEarlierEpoch
+            ? null
+            : [.. topics.SelectMany(t => t.Partitions, (t, index) => view.Topics[t.Name][index].LeaderEpoch)];
+
+    private async Task<(PartitionId, MarkerResult)[]> SendAsync(
+        ClusterView view, int leader, TransactionMarker marker, PartitionId[] partitions)
+    {
+        var topics = TransactionRecords.ByTopic(partitions);
         TxnMarker sent = new()
         {
             ProducerId = marker.Producer.Id,
@@ -52,7 +70,9 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             Committed = marker.Commit,
             CoordinatorEpoch = marker.CoordinatorEpoch,
             TransactionVersion = marker.EndsEarlierEpoch ? VersionThatRaisesEpochs : default,
-            Topics = TransactionRecords.ByTopic(partitions),
+            Topics = topics,
+            Retries = marker.Fence?.Retries ?? 0,
+            LeaderEpochs = LeaderEpochsOf(view, marker, topics),
         };
         var request = new WriteTxnMarkersRequest { Markers = [sent] };
         var response = leader == cluster.Self.Value
@@ -94,10 +114,15 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
     {
         var marker = new TransactionMarker(new(m.ProducerId, m.ProducerEpoch), m.Committed, m.CoordinatorEpoch,
             EndsEarlierEpoch: m.TransactionVersion >= VersionThatRaisesEpochs);
+        Dictionary<PartitionId, MarkerFence> fences = [];
+        var partitions = m.Topics.SelectMany(t => t.Partitions, (t, index) => new PartitionId(t.Name, index));
+        foreach (var (partition, epoch) in partitions.Zip(m.LeaderEpochs ?? []))
+            fences[partition] = new(new(epoch), m.Retries);
         return new()
         {
             ProducerId = m.ProducerId,
-            Topics = await PartitionErrors.OfAsync(m.Topics, p => AppendAsync(p, marker, appends))
+            Topics = await PartitionErrors.OfAsync(m.Topics,
+                p => AppendAsync(p, marker with { Fence = fences.GetValueOrDefault(p) }, appends))
                 .ConfigureAwait(false),
         };
     }
@@ -119,22 +144,31 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         return await AppendOnceAsync(partition, marker, appends).ConfigureAwait(false);
     }
 
-    /// <summary>A repeated marker joins an equal one that isn't in the log yet. One that is there may be of an earlier
-    /// transaction.</summary>
+    /// <summary>A repeated marker joins an equal one that isn't in the log yet, and gives it its count of retries. One
+    /// that is in the log may be of an earlier transaction.</summary>
     [Rule("LIMIT-RETRY-1")]
     private Task<ErrorCode> AppendOnceAsync(
         PartitionId partition, TransactionMarker marker, Queue<InternalMarker> appends)
     {
+        var key = (partition, marker.Fence is { } fence ? marker with { Fence = fence with { Retries = 0 } } : marker);
         var done = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_waiting)
-            if (!_waiting.TryAdd((partition, marker), done.Task)) return _waiting[(partition, marker)];
-        appends.Enqueue(new InternalMarker(groups.Partitions, partition, marker.Producer.Id,
-            marker.Producer.Epoch, marker.Commit, marker.CoordinatorEpoch, groups.Settings.OffsetsCommitTimeoutMs,
-            Finish)
+        var append = new InternalMarker(groups.Partitions, partition, marker.Producer.Id, marker.Producer.Epoch,
+            marker.Commit, marker.CoordinatorEpoch, groups.Settings.OffsetsCommitTimeoutMs, Finish)
         {
             RaisesEpoch = marker.EndsEarlierEpoch,
+            Fence = marker.Fence,
             Appending = Forget,
-        });
+        };
+        lock (_waiting)
+        {
+            if (!_waiting.TryAdd(key, (append, done.Task)))
+            {
+                var (earlier, result) = _waiting[key];
+                if (marker.Fence?.Retries > earlier.Fence?.Retries) earlier.Fence = marker.Fence;
+                return result;
+            }
+        }
+        appends.Enqueue(append);
         return done.Task;
 
         void Finish(ErrorCode error)
@@ -146,8 +180,7 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         void Forget()
         {
             lock (_waiting)
-                if (_waiting.GetValueOrDefault((partition, marker)) == done.Task)
-                    _waiting.Remove((partition, marker));
+                if (_waiting.GetValueOrDefault(key).Result == done.Task) _waiting.Remove(key);
         }
     }
 }

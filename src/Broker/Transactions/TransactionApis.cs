@@ -154,6 +154,7 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
             ProducerId = of.Producer.Id,
             ProducerEpoch = of.Producer.Epoch,
             VerifyOnly = !of.Claim.AddsPartition,
+            IsInherited = of.Claim.IsInherited,
             Topics = TransactionRecords.ByTopic(partitions),
         };
         for (var left = asked.VerifyOnly ? 1 : AttemptsToAdd; ; left--)
@@ -187,8 +188,9 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         var results = t.VerifyOnly ? PartitionErrors.OfAsync(t.Topics, VerifyOne) : AddAll();
         return new() { TransactionalId = id, Topics = await results.ConfigureAwait(false) };
 
-        async Task<ErrorCode> VerifyOne(PartitionId partition) => (await Ask(
-            id, (token, now) => new VerifyRequested(token, id, producer, partition, now)).ConfigureAwait(false)).Error
+        async Task<ErrorCode> VerifyOne(PartitionId partition) => (await Ask(id, (token, now) =>
+            new VerifyRequested(token, id, producer, partition, now) { IsInherited = t.IsInherited })
+            .ConfigureAwait(false)).Error
             is var error and not TransactionError.InvalidTxnState ? (ErrorCode)error : ErrorCode.TransactionAbortable;
 
         // One bad partition adds none.

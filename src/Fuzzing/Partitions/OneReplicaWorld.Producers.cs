@@ -141,14 +141,18 @@ internal sealed partial class OneReplicaWorld
             CheckRefusal(request, effects, [.. FaultsOf(request, true), (ReplicaError.OutOfOrderSequence, true)]);
             return true;
         }
-        var faults = FaultsOf(request, original is not null);
+        var isInOpen = batch?.Kind == BatchKind.Transactional && log.IsInTransaction;
+        (ReplicaError, bool Applies)[] faults = [.. FaultsOf(request, original is not null),
+            (ReplicaError.NotLeader, isVerified && isInOpen && log.Epoch < batch!.Value.Epoch)];
         if (faults.Any(fault => fault.Applies))
         {
             CheckRefusal(request, effects, faults);
             return true;
         }
-        var opens = batch?.Kind == BatchKind.Transactional && !(log.IsInTransaction && log.Epoch == batch.Value.Epoch);
-        if (isQueued || (opens && original is null && !isVerified)) Hold(request, effects);
+        var continues = isInOpen && log.Epoch == batch!.Value.Epoch;
+        var opens = batch?.Kind == BatchKind.Transactional && !continues && original is null;
+        var isInherited = continues && log.LastOffset < _endAtElection;
+        if (isQueued || ((opens || isInherited) && !isVerified)) Hold(request, effects, isInherited);
         else if (request.Acks != Acks.None) _waiting = _waiting.Add((request, original ?? end));
         if (original is not null || _held.Contains(request)) return false;
 
@@ -167,10 +171,10 @@ internal sealed partial class OneReplicaWorld
             (open.Question, open.IsOutdated || (batch.IsMarker && open.Question.ProducerId == batch.ProducerId)))];
     }
 
-    private void Hold(ProduceReceived request, List<ReplicaEffect> effects)
+    private void Hold(ProduceReceived request, List<ReplicaEffect> effects, bool isInherited = false)
     {
-        var question = new VerifyTransaction(request.Token, request.Idempotent!.Value.ProducerId,
-            request.Idempotent.Value.Epoch);
+        var batch = request.Idempotent!.Value;
+        VerifyTransaction question = new(request.Token, batch.ProducerId, batch.Epoch) { IsInherited = isInherited };
         if (!HeldWith(question.ProducerId, question.Epoch).Any())
         {
             Require("REPL-TXN-3", "a transaction opens only on its coordinator's word, given since the last marker",

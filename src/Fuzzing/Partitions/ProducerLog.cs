@@ -11,6 +11,8 @@ internal sealed class ProducerLog(List<ProducerBatch> batches)
 
     public short Epoch => batches.LastOrDefault().Epoch;
 
+    public long LastOffset => batches[^1].LastOffset;
+
     public bool IsInTransaction =>
         batches.FindLast(b => b.Kind != BatchKind.Idempotent).Kind == BatchKind.Transactional;
 
@@ -30,6 +32,6 @@ internal sealed class ProducerLog(List<ProducerBatch> batches)
         .Where(b => (b.Epoch, b.FirstSequence, b.Records) == (batch.Epoch, batch.FirstSequence, batch.Records))
         .Min(original => (long?)original.BaseOffset);
 
-    public bool HasExpired(ProducersIdle idle) => !IsInTransaction && batches[^1].LastOffset
+    public bool HasExpired(ProducersIdle idle) => !IsInTransaction && LastOffset
         < (batches.Exists(batch => batch.IsMarker) ? idle.TransactionalBelow : idle.IdempotentBelow);
 }

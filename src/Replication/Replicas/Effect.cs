@@ -226,6 +226,10 @@ public sealed partial record SetAlarm(ReplicaAlarm Alarm) : ReplicaEffect
 /// <see cref="Append"/> comes in a later step.</remarks>
 public sealed partial record VerifyTransaction(long Token, long ProducerId, short Epoch) : ReplicaEffect
 {
+    /// <summary>Whether the batch continues a transaction from before this leader's election. The coordinator must then
+    /// know that transaction already, so the host doesn't ask it to add the partition.</summary>
+    internal bool IsInherited { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"verify #{Token} of producer {ProducerId} epoch {Epoch}";
 }

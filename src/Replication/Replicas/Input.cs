@@ -61,6 +61,9 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
     /// </summary>
     public bool RaisesEpoch { get; init; }
 
+    /// <summary>Null for a batch, and for a marker from an operator, from Kafka or with a raised epoch.</summary>
+    internal MarkerFence? Fence { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";

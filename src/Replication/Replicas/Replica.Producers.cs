@@ -66,9 +66,14 @@ public partial class Replica
 
     /// <summary>The leader forgets the producers that have been idle for too long.</summary>
     [Rule("REPL-IDEM-9")]
-    protected virtual Step OnProducersIdle(ReplicaState s, ProducersIdle i) => s.Lead is { Producers: { } known } lead
-        ? new(s with { Lead = lead with { Producers = WithoutIdle(known, i) } }, [])
-        : new(s, [], Ignored: "the replica knows no producers");
+    protected virtual Step OnProducersIdle(ReplicaState s, ProducersIdle i)
+    {
+        if (s.Lead is not { Producers: { } known } lead) return new(s, [], Ignored: "the replica knows no producers");
+
+        var kept = WithoutIdle(known, i);
+        var retries = lead.MarkerRetries.RemoveRange(lead.MarkerRetries.Keys.Where(id => !kept.States.ContainsKey(id)));
+        return new(s with { Lead = lead with { Producers = kept, MarkerRetries = retries } }, []);
+    }
 
     /// <summary>Returns the producer state without the expired producers.</summary>
     public Producers WithoutIdle(Producers known, ProducersIdle idle) =>

@@ -5,7 +5,7 @@ namespace Reference.Replication.Replicas;
 
 /// <summary>
 /// The leader's rules for transactional batches. A producer's first batch opens a transaction in the partition, after
-/// the transaction coordinator has verified it (KIP-890). The coordinator's marker ends the transaction.
+/// the transaction coordinator has verified it (KIP-890).
 /// </summary>
 public partial class Replica
 {
@@ -23,9 +23,13 @@ public partial class Replica
         var state = lead.Producers!.States.GetValueOrDefault(batch.ProducerId);
         if (verdict.Duplicate is { } original && MayBeFromBeforeRestore(lead, state!, original))
             return RefuseProduce(s, i, ReplicaError.OutOfOrderSequence);
-        if (!verdict.Appends || isVerified || !NeedsVerification(state, batch)) return Obey(s, i, batch, verdict);
+        if (isVerified && verdict.Appends && JoinsEarlierEpoch(state, batch))
+            return RefuseProduce(s, i, ReplicaError.NotLeader);
+        var isInherited = verdict.Error == ReplicaError.None && state?.Epoch == batch.Epoch && IsInherited(lead, state);
+        if (isVerified || !(isInherited || (verdict.Appends && NeedsVerification(state, batch))))
+            return Obey(s, i, batch, verdict);
 
-        var verification = new Verification(batch.ProducerId, batch.Epoch, [i], SawMarker: false);
+        Verification verification = new(batch.ProducerId, batch.Epoch, [i], false) { IsInherited = isInherited };
         return new(s with { Lead = lead with { Verifications = lead.Verifications.Add(verification) } },
             [verification.Request]);
     }
@@ -58,6 +62,18 @@ public partial class Replica
     protected virtual bool NeedsVerification(ProducerState? state, ProducerBatch batch) =>
         state is not { IsInTransaction: true } || state.Epoch != batch.Epoch;
 
+    /// <summary>Returns whether a producer has an open transaction to which this leader has appended nothing. A
+    /// restored coordinator may not know it, and may have given its producer epoch to another instance.</summary>
+    [Rule("REPL-TXN-10")]
+    internal static bool IsInherited(Leadership lead, ProducerState state) =>
+        state.IsInTransaction && state.LastOffset < lead.EpochStart;
+
+    /// <summary>A coordinator confirms a later epoch only after the markers of all earlier ones that it knows. So the
+    /// open transaction hangs, or this leader is deposed. The producer tries again until one of them ends.</summary>
+    [Rule("REPL-TXN-12")]
+    private static bool JoinsEarlierEpoch(ProducerState? state, ProducerBatch batch) =>
+        state is { IsInTransaction: true } && state.Epoch < batch.Epoch;
+
     /// <summary>
     /// The transaction coordinator has answered a verification. The leader appends the waiting batches in this same
     /// step, or refuses them all.
@@ -68,7 +84,7 @@ public partial class Replica
         if (s.Lead?.Verifications.FirstOrDefault(one => one.Token == i.Token) is not { } done)
             return new(s, [], Ignored: "no batch waits for this answer");
         if (i.Error != ReplicaError.None) return Abandon(s, done, i.Error);
-        if (!IsStillValid(done)) return new(Replace(s, done, done with { SawMarker = false }), [done.Request]);
+        if (!IsStillValid(done)) return new(Replace(s, done, done.Repeated), [done.Repeated.Request]);
 
         var step = AppendVerified(Replace(s, done, null), done.Waiting[0]);
         foreach (var later in done.Waiting[1..]) step = step.Then(next => OnProduceReceived(next, later));
@@ -85,34 +101,6 @@ public partial class Replica
     private Step AppendVerified(ReplicaState s, ProduceReceived i) => i.Acks == Acks.All && !MayAppend(s)
         ? RefuseProduce(s, i, ReplicaError.NotEnoughReplicas)
         : OnTransactionalBatch(s, i, i.Idempotent!.Value, isVerified: true);
-
-    /// <summary>Appends a coordinator's marker, and acknowledges it once it is committed.</summary>
-    [Rule("REPL-TXN-5")]
-    protected virtual Step OnMarker(ReplicaState s, ProduceReceived i, ProducerBatch marker)
-    {
-        var lead = s.Lead!;
-        var state = lead.Producers!.States.GetValueOrDefault(marker.ProducerId);
-        var error = state is null ? ReplicaError.None : CheckMarker(state, marker, i.RaisesEpoch);
-        if (error != ReplicaError.None) return RefuseProduce(s, i, error);
-
-        ImmutableArray<Verification> verifications =
-            [.. lead.Verifications.Select(v => v.ProducerId == marker.ProducerId ? v with { SawMarker = true } : v)];
-        return AppendBatch(RememberBatch(s with { Lead = lead with { Verifications = verifications } }, marker), i);
-    }
-
-    /// <summary>
-    /// Refuses a marker from a fenced producer or coordinator. A marker that bumps the epoch is also refused if a
-    /// transaction is open in that new epoch: it is a late duplicate, and would end the wrong transaction.
-    /// </summary>
-    [Rule("REPL-TXN-5")]
-    protected virtual ReplicaError CheckMarker(ProducerState state, ProducerBatch marker, bool raisesEpoch)
-    {
-        var isLate = raisesEpoch && marker.Epoch == state.Epoch && state.IsInTransaction;
-        if (marker.Epoch < state.Epoch || isLate) return ReplicaError.InvalidProducerEpoch;
-        return marker.CoordinatorEpoch < state.CoordinatorEpoch
-            ? ReplicaError.TransactionCoordinatorFenced
-            : ReplicaError.None;
-    }
 
     /// <summary>Refuses all batches that wait for a verification, since none may overtake the first.</summary>
     private static Step Abandon(ReplicaState s, Verification verification, ReplicaError error) =>

@@ -103,7 +103,13 @@ public sealed partial record Verification(long ProducerId, short Epoch, Immutabl
     /// <summary>Matches the coordinator's response to this verification.</summary>
     public long Token => Waiting[0].Token;
 
-    internal VerifyTransaction Request => new(Token, ProducerId, Epoch);
+    /// <inheritdoc cref="VerifyTransaction.IsInherited"/>
+    internal bool IsInherited { get; init; }
+
+    internal VerifyTransaction Request => new(Token, ProducerId, Epoch) { IsInherited = IsInherited };
+
+    /// <summary>After a marker, the first batch would open a transaction.</summary>
+    internal Verification Repeated => this with { SawMarker = false, IsInherited = false };
 
     /// <summary>Returns whether the produce request with this token waits for this verification.</summary>
     public bool Holds(long token) => Waiting.Any(request => request.Token == token);
@@ -130,6 +136,11 @@ public sealed partial record Leadership(
 {
     /// <summary>The transaction verifications that coordinators haven't answered yet.</summary>
     public ImmutableArray<Verification> Verifications { get; init; } = [];
+
+    /// <summary>The <see cref="MarkerFence.Retries"/> of each producer's last marker in this leader epoch, unless they
+    /// are 0.</summary>
+    internal ImmutableSortedDictionary<long, int> MarkerRetries { get; init; } =
+        ImmutableSortedDictionary<long, int>.Empty;
 
     /// <summary>The DeleteRecords requests that wait for the followers.</summary>
     public ImmutableArray<Deletion> Deletions { get; init; } = [];

@@ -27,7 +27,12 @@ public sealed partial record WriteMarkers(string Id, TransactionMarker Marker,
 /// that epoch.
 /// </param>
 public readonly partial record struct TransactionMarker(ProducerIdentity Producer, bool Commit, int CoordinatorEpoch,
-    bool EndsEarlierEpoch = false) : IFingerprinted;
+    bool EndsEarlierEpoch = false) : IFingerprinted
+{
+    /// <summary>The coordinator sets its retries, if there are any, and the host adds each partition's leader epoch.
+    /// </summary>
+    internal Replicas.MarkerFence? Fence { get; init; }
+}
 
 /// <summary>
 /// Respond to a request. On success, <paramref name="Producer"/> is the producer id and epoch that the client uses from

@@ -108,4 +108,8 @@ public sealed partial record EndRequested(long Token, string Id, ProducerIdentit
 /// A partition's leader asks whether the partition has been added to the producer's open transaction.
 /// </summary>
 public sealed partial record VerifyRequested(long Token, string Id, ProducerIdentity Producer, PartitionId Partition,
-    long NowMs) : TransactionRequest(Token, Id, NowMs);
+    long NowMs) : TransactionRequest(Token, Id, NowMs)
+{
+    /// <summary>Whether the leader has found a transaction of this producer epoch open at its election.</summary>
+    internal bool IsInherited { get; init; }
+}

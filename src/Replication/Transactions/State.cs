@@ -66,6 +66,13 @@ public sealed partial record TransactionEntry(Transaction? Stored, Change? Writi
 
     /// <summary>The latest connection that the id's producer has used in this term, or 0.</summary>
     internal long Connection { get; init; }
+
+    /// <summary>The partitions that the producer has added in this term, and that no leader has asked about yet.
+    /// </summary>
+    internal ImmutableSortedSet<PartitionId> Unconfirmed { get; init; } = [];
+
+    /// <summary>How often markers without a raised epoch were repeated in this term.</summary>
+    internal int Retries { get; init; }
 }
 
 /// <summary>The state of a transaction coordinator, which is only in memory. The next coordinator restores it from the

@@ -16,6 +16,7 @@ public partial class TransactionCoordinator
         if (s.Of(i.Id).Stored is not { } t) return Refuse(s, i, TransactionError.InvalidProducerIdMapping);
         if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
         if (t.IsPrepared) return Hold(s, i);
+        s = i.Connection > 0 ? NoteAdded(s, i.Id, i.Partitions.Except(t.Partitions)) : Confirm(s, i.Id, i.Partitions);
         if (i.Partitions.IsSubsetOf(t.Partitions)) return Accept(s, i, t);
 
         var opened = t with
@@ -39,10 +40,24 @@ public partial class TransactionCoordinator
         if (s.Of(i.Id).Stored is not { } t) return Refuse(s, i, TransactionError.InvalidProducerIdMapping);
         if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
 
-        return t.Phase == TransactionPhase.Ongoing && t.Partitions.Contains(i.Partition)
-            ? Accept(s, i, t)
+        return t.Phase == TransactionPhase.Ongoing && t.Partitions.Contains(i.Partition) && !IsOfAnother(s, i)
+            ? Accept(Confirm(s, i.Id, [i.Partition]), i, t)
             : Refuse(s, i, TransactionError.InvalidTxnState);
     }
+
+    /// <summary>No leader opens a transaction without a confirmation. So one that is open in a partition that hasn't
+    /// been confirmed isn't this transaction, but one that the log has forgotten in a restore.</summary>
+    [Rule("TXN-VERIFY-2")]
+    private static bool IsOfAnother(TransactionsState s, VerifyRequested i) =>
+        i.IsInherited && s.Of(i.Id).Unconfirmed.Contains(i.Partition);
+
+    private static TransactionsState NoteAdded(TransactionsState s, string id, ImmutableSortedSet<PartitionId> added) =>
+        added.IsEmpty ? s : s.With(id, s.Of(id) with { Unconfirmed = s.Of(id).Unconfirmed.Union(added) });
+
+    private static TransactionsState Confirm(TransactionsState s, string id, IEnumerable<PartitionId> partitions) =>
+        s.Of(id) is { Unconfirmed.IsEmpty: false } entry
+            ? s.With(id, entry with { Unconfirmed = entry.Unconfirmed.Except(partitions) })
+            : s;
 
     /// <summary>
     /// Handles EndTxn by logging the commit or abort. A retry succeeds if it asks for the same outcome.

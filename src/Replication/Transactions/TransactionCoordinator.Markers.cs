@@ -45,6 +45,17 @@ public partial class TransactionCoordinator
         return entry.Unmarked.Count > 1 ? new(next, []) : Complete(next, i.Id).Then(after => Release(after, i.Id));
     }
 
+    /// <summary>The failed try may still arrive, so this and all later markers have a higher count of retries. A raised
+    /// epoch needs none, because it tells the transactions apart.</summary>
+    [Rule("TXN-MARK-3")]
+    private static Step RepeatMarkers(TransactionsState s, string id)
+    {
+        var entry = s.Of(id);
+        var retries = entry.Stored!.Former is null ? entry.Retries + 1 : entry.Retries;
+        var next = s.With(id, entry with { Refused = [], Retries = retries });
+        return new(next, [MarkersFor(next, id, entry.Refused)]);
+    }
+
     /// <summary>
     /// Completes the transaction without waiting for its CompleteCommit or CompleteAbort record. That is safe: a later
     /// record replaces it, and if it is lost, the next coordinator merely resends the markers.
@@ -55,13 +66,14 @@ public partial class TransactionCoordinator
         var entry = s.Of(id);
         var phase = TransactionPhases.After(entry.Stored!.Phase, TransactionTrigger.MarkersWritten);
         var complete = entry.Stored with { Phase = phase, Partitions = [] };
-        return new(s.With(id, entry with { Stored = complete }),
+        return new(s.With(id, entry with { Stored = complete, Unconfirmed = [] }),
             [new Store(s.Epoch, new(id, complete), IsAwaited: false)]);
     }
 
     private static WriteMarkers MarkersFor(TransactionsState s, string id, ImmutableSortedSet<PartitionId> partitions)
     {
-        var t = s.Of(id).Stored!;
-        return new(id, new(t.Producer, t.Commits == true, s.Epoch, EndsEarlierEpoch: t.Former is not null), partitions);
+        var (t, retries) = (s.Of(id).Stored!, s.Of(id).Retries);
+        TransactionMarker marker = new(t.Producer, t.Commits == true, s.Epoch, EndsEarlierEpoch: t.Former is not null);
+        return new(id, retries == 0 ? marker : marker with { Fence = new(LeaderEpoch.None, retries) }, partitions);
     }
 }

@@ -78,8 +78,7 @@ public partial class TransactionCoordinator(TransactionSettings settings)
     private Step OnRetryDue(TransactionsState s, RetryDue i) => s.Of(i.Id) switch
     {
         { Writing: { HasFailed: true } change } => Write(s, i.Id, change.Value),
-        { Refused.IsEmpty: false } entry =>
-            new(s.With(i.Id, entry with { Refused = [] }), [MarkersFor(s, i.Id, entry.Refused)]),
+        { Refused.IsEmpty: false } => RepeatMarkers(s, i.Id),
         _ => Ignore(s, "nothing has failed"),
     };
 

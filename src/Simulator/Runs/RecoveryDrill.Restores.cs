@@ -14,13 +14,13 @@ internal sealed partial class RecoveryDrill
         await StopAsync(run.Servers, "takes a backup");
         var backup = await BackUpAsync();
         Start(run.Servers);
-        await RestoreAllAsync(backup, [backup], isExact: true);
+        await RestoreAllAsync(backup, [backup]);
     }
 
     private async Task RestoreHotBackupAsync()
     {
         var backup = await BackUpAsync();
-        await RestoreAllAsync(backup, [backup], isExact: false);
+        await RestoreAllAsync(backup, [backup]);
     }
 
     private async Task RestoreDifferentAgesAsync()
@@ -28,7 +28,7 @@ internal sealed partial class RecoveryDrill
         var older = await BackUpAsync();
         await AgeBackupAsync();
         Backup[] both = [older, await BackUpAsync()];
-        await RestoreAllAsync(Random.Any(both), both, isExact: false);
+        await RestoreAllAsync(Random.Any(both), both);
     }
 
     /// <summary>Restores only the ensemble's data, whose ISRs name a broker that has since missed records. In half of
@@ -49,15 +49,13 @@ internal sealed partial class RecoveryDrill
         await AcceptLossesAsync();
     }
 
-    /// <param name="isExact">Whether the backup has all partitions as of the same moment.</param>
-    private async Task RestoreAllAsync(Backup ofMetadata, Backup[] ofRecords, bool isExact)
+    private async Task RestoreAllAsync(Backup ofMetadata, Backup[] ofRecords)
     {
         await AgeBackupAsync();
         await RestoreAsync(ofMetadata, ofRecords);
-        _clients.Start(kind => isExact || kind != WriteKind.Transaction);
+        _clients.Start();
         await StartInTurnAsync(run.Servers);
         await AcceptLossesAsync();
-        if (!isExact && HasBrokers) await AbortHangingTransactionsAsync();
     }
 
     /// <summary>Stops all servers and clients, and restores the servers' files from backups.</summary>
@@ -163,21 +161,4 @@ internal sealed partial class RecoveryDrill
             await admin.ElectAsync(leaderless, isUnclean: true);
         }
     });
-
-    /// <summary>Aborts the transactions that a restore has left hanging. No transactional producer is running, so any
-    /// transaction that is still open after its timeout hangs.</summary>
-    private async Task AbortHangingTransactionsAsync()
-    {
-        await Process.Running.Sleep(2 * RecoveryDrillClients.TransactionMs * 1000L);
-        await AskAsync(async admin =>
-        {
-            foreach (var (partition, producers) in await admin.DescribeProducersAsync(OwnPartitions))
-                foreach (var open in producers.Where(producer => producer.CurrentTxnStartOffset >= 0))
-                {
-                    run.Log(Plan.Clients, LogLine.OfFault, $"the operator aborts a transaction in {partition}");
-                    await admin.AbortTransactionAsync(
-                        partition, open.ProducerId, (short)open.ProducerEpoch, Math.Max(0, open.CoordinatorEpoch));
-                }
-        });
-    }
 }

@@ -24,9 +24,9 @@ internal sealed class RecoveryDrillClients(ClusterAccess access, Random random)
     /// <summary>The name of the topic, the group and the transactional id.</summary>
     public const string Name = "drill";
 
-    public const int Partitions = 3, TransactionMs = 3000;
+    public const int Partitions = 3;
 
-    private const int TimeoutMs = 3000, MaxPauseMs = 400, PaddingBytes = 1000;
+    private const int TransactionMs = 3000, TimeoutMs = 3000, MaxPauseMs = 400, PaddingBytes = 1000;
     private const sbyte TransactionKey = 1;
 
     private readonly List<Task> _running = [];
@@ -41,9 +41,9 @@ internal sealed class RecoveryDrillClients(ClusterAccess access, Random random)
     public static string PathOf(long number) => $"/{Name}-{number}";
 
     /// <summary>Starts the writers that aren't running yet, with new connections and sessions.</summary>
-    public void Start(Func<WriteKind, bool>? isWanted = null)
+    public void Start()
     {
-        foreach (var kind in Enum.GetValues<WriteKind>().Except(Running).Where(isWanted ?? (_ => true)).ToList())
+        foreach (var kind in Enum.GetValues<WriteKind>().Except(Running).ToList())
         {
             if (access.Brokers.Count == 0 && kind != WriteKind.Znode) continue;
             var run = RunAsync(kind);

@@ -34,6 +34,9 @@ internal sealed class TransactionPartitions
 
     public TopicPartitions[] Topics = [];
 
+    /// <summary>Ours: whether the leader has found the transaction open in these partitions at its election.</summary>
+    public bool IsInherited;
+
     public static Layout<TransactionPartitions> Layout { get; } = new()
     {
         { Text, m => ref m.TransactionalId },
@@ -41,6 +44,7 @@ internal sealed class TransactionPartitions
         { Short, m => ref m.ProducerEpoch },
         { Bool, m => ref m.VerifyOnly },
         { Array(TopicPartitions.Layout), m => ref m.Topics },
+        { Bool, m => ref m.IsInherited, "4+", OwnTags.Inherited },
     };
 }
 

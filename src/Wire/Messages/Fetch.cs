@@ -195,7 +195,8 @@ public sealed class FetchPartitionResult
 /// counts its own from 0.</summary>
 internal static class OwnTags
 {
-    public const int First = 7000, Clock = First, Horizon = First + 1, Appended = First + 2;
+    public const int First = 7000, Clock = First, Horizon = First + 1, Appended = First + 2, Inherited = First + 3,
+        Retries = First + 4, LeaderEpochs = First + 5, Owed = First + 6;
 }
 
 /// <summary>The offset below which compaction may have removed tombstones or markers, and a number that changes

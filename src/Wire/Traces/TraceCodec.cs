@@ -96,6 +96,9 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(17, typeof(EndRequested), nameof(EndRequested.Connection))]
 [AddedInFormat(18, typeof(ReplicaLog), nameof(ReplicaLog.UnlistedEpoch))]
 [AddedInFormat(18, typeof(LogExtent), nameof(LogExtent.CurrentEpoch))]
+[AddedInFormat(19, typeof(ProduceReceived), nameof(ProduceReceived.Fence))]
+[AddedInFormat(19, typeof(TransactionMarker), nameof(TransactionMarker.Fence))]
+[AddedInFormat(19, typeof(VerifyRequested), nameof(VerifyRequested.IsInherited))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 18, Oldest = 3;
+    public const int Current = 19, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACEI"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACEJ"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -36,8 +36,8 @@ internal static class TraceFormat
     /// gained a field has another hash, even if it behaves the same.</summary>
     public static bool HashesAlike(int format, string kind) => kind switch
     {
-        "replica" or "controller" => format >= 18,
-        "coordinator" or "transactions" => format >= 17,
+        "replica" or "coordinator" or "transactions" => format >= 19,
+        "controller" => format >= 18,
         "broadcast" or "registrar" => format >= 16,
         "service" => format >= 15,
         _ => true,

@@ -65,7 +65,6 @@ internal static class TransactionWorlds
     [
         Explore("txn39-late-end", Late(Lateness.Ends, raisesEpoch: false)) with { HasBug = true },
         Explore("txn39-late-record", Late(Lateness.Batches, raisesEpoch: false)) with { HasBug = true },
-        Explore("txn39-late-marker", Late(Lateness.Others, raisesEpoch: false)) with { HasBug = true },
     ];
 
     /// <summary>The worlds that take seconds to explore.</summary>
@@ -78,6 +77,11 @@ internal static class TransactionWorlds
         {
             Late = Lateness.Ends,
             HasConnections = true,
+        },
+        ["txn39-late-marker"] = new(1, 1, 2, RaisesEpoch: false)
+        {
+            Late = Lateness.Others,
+            Faults = new() { Failovers = 1, LateMessages = 1, LeaderFailovers = 1 },
         },
         ["txn39-zombie"] = new(1, 1, 2, RaisesEpoch: false)
         {

@@ -85,6 +85,7 @@ public static class Tickets
         "F14" => "KAFKA-5247",
         "F15" => "KAFKA-17507",
         "F16" => "KIP-447 KAFKA-9365",
+        "F22" => "KIP-1228",
         "G1" => "ZOOKEEPER-261",
         _ => "",
     };

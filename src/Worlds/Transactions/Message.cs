@@ -1,3 +1,4 @@
+using Reference.Replication.Replicas;
 using Reference.Replication.Transactions;
 
 namespace Reference.Worlds.Transactions;
@@ -40,6 +41,11 @@ internal readonly partial record struct Message(
     public int CoordinatorEpoch { get; init; }
 
     public bool EndsEarlierEpoch { get; init; }
+
+    public MarkerFence? Fence { get; init; }
+
+    /// <inheritdoc cref="VerifyRequested.IsInherited"/>
+    public bool IsInherited { get; init; }
 
     /// <summary>The error code in the response to a verification.</summary>
     public short Error { get; init; }

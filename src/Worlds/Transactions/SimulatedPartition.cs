@@ -109,14 +109,15 @@ internal sealed partial record SimulatedPartition(
         List<LogEntry> kept = [];
         foreach (var entry in Log.AsSpan()[(int)stable..])
             if (entry.IsRecord || kept.FindLast(last => last.Batch.ProducerId == entry.Batch.ProducerId).IsRecord)
-                kept.Add(entry with { Batch = Stripped(entry.Batch) });
+                kept.Add(entry);
         var lead = State.Lead! with
         {
-            EpochStart = 0,
+            EpochStart = kept.Count(entry => entry.Batch.BaseOffset < State.Lead.EpochStart),
             Producers = State.Lead.Producers is { } producers ? Stripped(producers) : null,
             Verifications = State.Lead.Verifications.Sort((a, b) => a.Token.CompareTo(b.Token)),
         };
-        return new(State with { Log = ReplicaLog.Empty, HighWatermark = 0, Lead = lead }, [.. kept],
+        return new(State with { Log = ReplicaLog.Empty, HighWatermark = 0, Lead = lead },
+            [.. kept.Select(entry => entry with { Batch = Stripped(entry.Batch) })],
             Waiting.Sort((a, b) => a.Token.CompareTo(b.Token)))
         {
             Logged = Stripped(ProducerRules.Standard.Of(Batches)),

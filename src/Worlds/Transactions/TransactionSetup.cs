@@ -127,6 +127,7 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
     {
         Lateness.Batches => "late record",
         Lateness.Ends => "late EndTxn",
+        Lateness.Others => "late marker or addition",
         _ => "late message",
     };
 }

@@ -60,7 +60,10 @@ internal sealed partial record TransactionWorld
                 SpareId = spare,
                 Connection = m.Connection,
             },
-            _ => new VerifyRequested(m.Token, id, m.Producer, new(Topic, m.Partition), 0),
+            _ => new VerifyRequested(m.Token, id, m.Producer, new(Topic, m.Partition), 0)
+            {
+                IsInherited = m.IsInherited,
+            },
         };
     }
 
@@ -91,12 +94,15 @@ internal sealed partial record TransactionWorld
     private int SpareIdsIn(TransactionInput input) =>
         input is InitRequested || (input is EndRequested end && end.Producer.Epoch + 1 >= _setup.LastEpoch) ? 1 : 0;
 
-    private static Message MarkerOf(string id, PartitionId partition, TransactionMarker marker) =>
+    private Message MarkerOf(string id, PartitionId partition, TransactionMarker marker) =>
         new(MessageKind.Marker, NumberOfId(id), 0, partition.Partition, marker.Producer)
         {
             Commit = marker.Commit,
             CoordinatorEpoch = marker.CoordinatorEpoch,
             EndsEarlierEpoch = marker.EndsEarlierEpoch,
+            Fence = marker.EndsEarlierEpoch
+                ? null
+                : new(_partitions[partition.Partition].State.EnteredEpoch, marker.Fence?.Retries ?? 0),
         };
 
     private TransactionWorld OnStore(int id, Store write) =>
@@ -148,8 +154,13 @@ internal sealed partial record TransactionWorld
         var error = reply.Error == TransactionError.ProducerFenced
             ? (short)ReplicaError.InvalidProducerEpoch
             : (short)reply.Error;
-        return (this with { _steps = _steps.Push((step.Input, step.Taken.Effects)), Breach = Breach ?? Judge(step) })
-            .Sending(question with { Kind = MessageKind.Verified, Error = error });
+        var world = this with
+        {
+            _coordinator = step.Node.State,
+            _steps = _steps.Push((step.Input, step.Taken.Effects)),
+            Breach = Breach ?? Judge(step),
+        };
+        return world.Sending(question with { Kind = MessageKind.Verified, Error = error });
     }
 
     private TransactionWorld OnDelayMarker(Message marker) =>

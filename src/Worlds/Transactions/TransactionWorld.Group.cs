@@ -57,8 +57,8 @@ internal sealed partial record TransactionWorld
         }
         return Group(m, m.Kind switch
         {
-            MessageKind.Marker =>
-                new MarkerRequested(m.Token, new(m.Producer, m.Commit, m.CoordinatorEpoch, m.EndsEarlierEpoch)),
+            MessageKind.Marker => new MarkerRequested(
+                m.Token, new(m.Producer, m.Commit, m.CoordinatorEpoch, m.EndsEarlierEpoch) { Fence = m.Fence }),
             MessageKind.PlainCommit => new CommitRequested(
                 m.Token, GroupName, client.Generation, NameOfId(client.Id), null, OffsetsOf(m.Value), 0),
             _ => new TransactionalCommitRequested(m.Token, GroupName, client.Generation, NameOfId(client.Id), null,

@@ -21,6 +21,7 @@ internal sealed partial record TransactionWorld
         {
             IsInternal = m.Partition == _setup.Partitions,
             RaisesEpoch = m.Kind == MessageKind.Batch ? _setup.RaisesEpoch : m.EndsEarlierEpoch,
+            Fence = m.Fence,
             FollowsRefusal = false,     // a producer has one batch under way, which so overtakes none
         };
 
@@ -75,14 +76,20 @@ internal sealed partial record TransactionWorld
         var world = With(at, partition with { State = step.Node.State });
         foreach (var append in step.Appended) world = world.OnAppend(at, append);
         foreach (var answer in step.ToProducers) world = world.OnAnswer(at, answer);
-        foreach (var (token, id, epoch) in step.ToCoordinator)
-            world = world.Sending(Message.Of(token) with { Kind = MessageKind.Verify, Producer = new(id, epoch) });
+        foreach (var question in step.ToCoordinator) world = world.Sending(MessageOf(question));
         if (world.Breach is not null || _cores.Judge(step, _setup.CheckedIds) is not { } objection) return world;
 
         var (verdict, node) = (objection.Verdict, NodeOf(at));
         var (first, second) = (verdict.First with { Node = node }, verdict.Second with { Node = node });
         return world with { Breach = Breach.Of(objection with { Verdict = new(verdict.Headline, first, second) }) };
     }
+
+    private static Message MessageOf(VerifyTransaction e) => Message.Of(e.Token) with
+    {
+        Kind = MessageKind.Verify,
+        Producer = new(e.ProducerId, e.Epoch),
+        IsInherited = e.IsInherited,
+    };
 
     private TransactionWorld OnAppend(int at, Append e)
     {

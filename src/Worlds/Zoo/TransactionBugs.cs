@@ -173,3 +173,12 @@ internal class ZombieMemberCommits(GroupSettings settings) : Coordinator(setting
     /// <inheritdoc/>
     protected override GroupError? TransactionalCommitError(Group? group, TransactionalCommitRequested i) => null;
 }
+
+/// <summary>Bug F22: a leader can't tell a marker's failed try from the next transaction's marker, as in Kafka 3.9.
+/// </summary>
+/// <remarks>Source: KIP-1228.</remarks>
+internal class LateMarkerEndsTheNext(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
+{
+    /// <inheritdoc/>
+    protected override bool MayBeLate(ReplicaState s, ProducerState? state, ProduceReceived i) => false;
+}

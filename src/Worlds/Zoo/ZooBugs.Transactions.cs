@@ -65,6 +65,10 @@ public static partial class ZooBugs
         new("F21", "REPL-FORGET-2", "A tombstone goes while a legacy broker still needs it.",
             [typeof(ForgetsBesideLegacy)], CompactionWorlds.Entry("compaction-delete", typeof(MissesTombstone)),
             ByExplorer, "REPL-INV-26"),
+        new("F22", "REPL-TXN-11", "A late marker ends the producer's next transaction in one partition.",
+            [typeof(LateMarkerEndsTheNext)],
+            TransactionWorlds.Entry("txn39-marker", TransactionWorlds.Late(Lateness.Others, raisesEpoch: false)),
+            ByExplorer, "TXN-INV-6"),
     ];
 
     private static WorldEntry Calm => TransactionWorlds.Entry("txn39-calm", Plain(1, 2, default));

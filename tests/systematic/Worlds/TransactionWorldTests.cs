@@ -22,13 +22,17 @@ public sealed class TransactionWorldTests
         if (name == "txn") Assert.DoesNotContain(result.Reached, goal => goal.Value == 0);
     }
 
-    [Theory, InlineData(Lateness.Batches), InlineData(Lateness.Ends), InlineData(Lateness.Others)]
+    [Theory, InlineData(Lateness.Batches), InlineData(Lateness.Ends)]
     [Trait("Rule", "TXN-END-2")]
     internal void A_late_message_hits_the_next_transaction_unless_each_has_an_epoch(Lateness late)
     {
         Assert.NotNull(Explore(TransactionWorlds.Late(late, raisesEpoch: false), Rules.Correct).Violation);
         AssertClean(Explore(TransactionWorlds.Late(late, raisesEpoch: true), Rules.Correct));
     }
+
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "REPL-TXN-11")]
+    public void A_late_marker_does_not_end_the_next_transaction(bool raisesEpoch) =>
+        AssertClean(Explore(TransactionWorlds.Late(Lateness.Others, raisesEpoch), Rules.Correct));
 
     /// <summary>A partition has the marker of a new coordinator and gets a new leader. The old coordinator's marker is
     /// still on its way, and only the log can tell the leader to refuse it.</summary>

@@ -90,6 +90,55 @@ public class ReplicaTransactionsTests
         Assert.Equal(expected, step.Effects.OfType<AnswerProduce>().SingleOrDefault()?.Error ?? ReplicaError.None);
     }
 
+    [Theory, InlineData(0, 5), InlineData(1, 6), Trait("Rule", "REPL-TXN-10")]
+    public void A_new_leader_verifies_a_retry_or_the_next_batch_of_an_inherited_transaction(int sequence, int end)
+    {
+        var asks = Leader().Take(new ProducersRead(Producers.None.With(Records(0, at: 3)), Write(1, sequence)));
+        Assert.Equal([new VerifyTransaction(1, Producer, 0) { IsInherited = true }], asks.Effects.ToArray());
+        Assert.Equal([new AnswerProduce(1, ReplicaError.InvalidTxnState, -1)],
+            asks.State.Take(new TransactionVerified(1, ReplicaError.InvalidTxnState)).Effects.ToArray());
+
+        var verified = asks.State.After(new TransactionVerified(1, ReplicaError.None));
+        Assert.Equal(end, verified.Log.End);
+        Assert.Equal(sequence == 1, verified.Take(Write(2, sequence + 1)).Effects.Any(effect => effect is Append));
+        Assert.Equal([new VerifyTransaction(1, Producer, 0)],
+            asks.State.After(Marker(2)).Take(new TransactionVerified(1, ReplicaError.None)).Effects.ToArray());
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-12")]
+    public void A_batch_of_a_later_producer_epoch_does_not_join_an_open_transaction()
+    {
+        var confirmed = new TransactionVerified(2, ReplicaError.None);
+        var asking = InTransaction().After(Write(2, 0, epoch: 1));
+
+        Assert.Equal([new AnswerProduce(2, ReplicaError.NotLeader, -1)], asking.Take(confirmed).Effects.ToArray());
+        Assert.Equal(8, asking.After(Marker(3), confirmed, confirmed).Log.End);
+    }
+
+    [Theory, Trait("Rule", "REPL-TXN-11")]
+    [InlineData(3, 0, 1, false), InlineData(3, 0, 2, true), InlineData(3, 1, 0, true)]
+    [InlineData(2, 0, 2, false), InlineData(4, 0, 2, false)]
+    public void A_marker_needs_the_current_leader_epoch_and_as_many_retries_as_its_coordinators_last_one(
+        int leaderEpoch, int coordinator, int retries, bool isAppended)
+    {
+        var next = InTransaction().After(Marker(2) with { Fence = new(new(3), Retries: 2) }, Write(3, 1),
+            new TransactionVerified(3, ReplicaError.None));
+
+        Assert.Equal(isAppended ? ReplicaError.None : ReplicaError.FencedLeaderEpoch,
+            ErrorOf(next, Marker(4, coordinator: coordinator) with { Fence = new(new(leaderEpoch), retries) }));
+        Assert.Empty(next.After(Marker(4), new ProducersIdle(99, 99)).Lead!.MarkerRetries);
+    }
+
+    [Fact, Trait("Rule", "TXN-HANG-1")]
+    public void A_hanging_transaction_is_aborted_only_if_its_producer_has_written_nothing_since_it_was_seen()
+    {
+        var abort = Marker(9) with { Fence = new(new(3), Retries: 0) { LastOffset = 5 } };
+
+        Assert.Equal(ReplicaError.None, ErrorOf(InTransaction(), abort));
+        Assert.Equal(ReplicaError.FencedLeaderEpoch, ErrorOf(InTransaction().After(Write(2, 1)), abort));
+        Assert.Equal(ReplicaError.FencedLeaderEpoch, ErrorOf(InTransaction().After(Marker(2)), abort));
+    }
+
     [Fact, Trait("Rule", "REPL-TXN-4")]
     public void A_transaction_marker_during_a_verification_makes_the_leader_ask_the_coordinator_again()
     {

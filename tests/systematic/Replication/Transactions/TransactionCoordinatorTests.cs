@@ -70,6 +70,33 @@ public sealed class TransactionCoordinatorTests
         Assert.Equal(InvalidTxnState, Ask(Verify(A)));
     }
 
+    [Fact, Trait("Rule", "TXN-VERIFY-2")]
+    public void An_inherited_transaction_is_confirmed_only_in_a_partition_that_a_leader_may_have_opened()
+    {
+        var inherited = Verify(A) with { IsInherited = true };
+        Take(Init(), Written, Add(A) with { Connection = 1 }, Written);
+        var ongoing = Stored;
+        Assert.Equal(InvalidTxnState, Ask(inherited));
+        Take(Verify(A), Add(A) with { Connection = 1 });
+        Assert.Equal(None, Ask(inherited));
+
+        Take(End(commit: true), Written, Marked(A), Add(A) with { Connection = 1 }, Written);
+        Assert.Equal(InvalidTxnState, Ask(inherited));
+        Take(new TermBegan(4), new TransactionsRead(4, [new(Id, ongoing)]), new LoadFinished(4));
+        Assert.Equal(None, Ask(inherited));
+    }
+
+    [Fact, Trait("Rule", "TXN-MARK-3")]
+    public void A_repeated_marker_and_all_later_ones_count_the_retries()
+    {
+        Take(Init(), Written, Add(A), Written, End(commit: true), Written);
+        Assert.Null(Markers.Marker.Fence);
+        Take(Marked(A) with { Result = MarkerResult.Failed }, new RetryDue(Id));
+        Assert.Equal(1, Markers.Marker.Fence?.Retries);
+        Take(Marked(A), Add(B), Written, End(commit: false), Written);
+        Assert.Equal(1, Markers.Marker.Fence?.Retries);
+    }
+
     [Fact, Trait("Rule", "TXN-LOG-2")]
     public void A_failed_write_to_the_transaction_log_is_retried_unless_added_partitions_made_it_too_large()
     {
