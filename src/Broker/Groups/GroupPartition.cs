@@ -147,7 +147,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     {
         ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError => GroupError.NotCoordinator,
         ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerIdMapping
-            or ErrorCode.TransactionCoordinatorFenced => (GroupError)error,
+            or ErrorCode.TransactionCoordinatorFenced or ErrorCode.FencedLeaderEpoch => (GroupError)error,
         _ => GroupError.NotAvailable,
     };
 }

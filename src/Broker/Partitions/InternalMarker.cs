@@ -52,7 +52,9 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
     public void Answer(long token, ReplicaError error, long baseOffset)
     {
         BaseOffset = baseOffset;
-        Finish((ErrorCode)error);
+        // Nobody repeats the abort of a hanging transaction, so a group must drop its offsets once it is in the log.
+        var isAppended = error is ReplicaError.RequestTimedOut or ReplicaError.NotEnoughReplicasAfterAppend;
+        Finish(isAppended && Fence?.LastOffset is not null ? ErrorCode.None : (ErrorCode)error);
     }
 
     public void Expire() => _partition!.Take(new ProduceExpired(_token));

@@ -45,6 +45,14 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, ILo
         return isOfTerm ? true : null;
     }
 
+    /// <summary>Brings a partition's leader epoch from the ensemble into the broker's metadata.</summary>
+    [Rule("TXN-MARK-3")]
+    public async Task LearnLeaderAsync(PartitionId id)
+    {
+        if (await cluster.TryReadState(id).ConfigureAwait(false) is { } stored)
+            (cluster as ILearnsLeaders)?.Learn(id, stored);
+    }
+
     public void NoteSuccessor(PartitionId id, PartitionState stored)
     {
         host.LogInfo($"{id}: the ensemble shows that this leader has been replaced: {stored}");

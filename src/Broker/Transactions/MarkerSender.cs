@@ -79,6 +79,9 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             ? await WriteAsync(request).ConfigureAwait(false)
             : await peers.AskAsync(leader, to => to.Send(Apis.WriteTxnMarkers, request)).ConfigureAwait(false);
         var errors = PartitionErrors.ByPartition(response?.Markers.SelectMany(m => m.Topics) ?? []);
+        // This broker may be cut off from the controller, and its retries need the current leader epoch.
+        var fenced = partitions.Where(p => errors.GetValueOrDefault(p) == ErrorCode.FencedLeaderEpoch);
+        await Task.WhenAll([.. fenced.Select(groups.Partitions.Remote.LearnLeaderAsync)]).ConfigureAwait(false);
         return [.. partitions.Select(p => (p, ResultOf(errors.GetValueOrDefault(p, ErrorCode.RequestTimedOut))))];
     }
 

@@ -215,8 +215,13 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
         (string Id, ProducerIdentity Producer) to, IEnumerable<PartitionId> partitions, long connection)
     {
         var added = partitions.ToImmutableSortedSet();
-        return Ask(to.Id,
-            (token, now) => new AddRequested(token, to.Id, to.Producer, added, now) { Connection = connection });
+        // A broker adds a group's partition before the offsets reach it, so their batch is verified like a producer's.
+        var unverified = connection > 0 ? added : [.. added.Where(p => p.Topic == InternalTopics.ConsumerOffsets)];
+        return Ask(to.Id, (token, now) => new AddRequested(token, to.Id, to.Producer, added, now)
+        {
+            Connection = connection,
+            Unverified = unverified,
+        });
     }
 
     private static ErrorCode? Objection(ClusterView view, PartitionId partition, short version)

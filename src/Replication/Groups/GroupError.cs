@@ -16,6 +16,7 @@ public enum GroupError : short
     InvalidCommitOffsetSize = 28,
     NonEmptyGroup = 68,
     GroupIdNotFound = 69,
+    FencedLeaderEpoch = 74,
     MemberIdRequired = 79,
     FencedInstanceId = 82,
     GroupMaxSizeReached = 81,

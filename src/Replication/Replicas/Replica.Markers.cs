@@ -28,7 +28,7 @@ public partial class Replica
 
         ImmutableArray<Verification> verifications =
             [.. lead.Verifications.Select(v => v.ProducerId == marker.ProducerId ? v with { SawMarker = true } : v)];
-        var retries = RetriesAfter(lead, marker.ProducerId, i.Fence);
+        var retries = RetriesAfter(lead, state, marker, i.Fence);
         var next = s with { Lead = lead with { Verifications = verifications, MarkerRetries = retries } };
         return AppendBatch(RememberBatch(next, marker), i);
     }
@@ -51,19 +51,25 @@ public partial class Replica
     /// Returns whether a marker may be for an earlier transaction of the same producer epoch. A coordinator goes on
     /// only after a retry has succeeded: here, or at a later leader.
     /// </summary>
-    [Rule("REPL-TXN-11"), Rule("TXN-HANG-1")]
+    [Rule("REPL-TXN-11")]
     protected virtual bool MayBeLate(ReplicaState s, ProducerState? state, ProduceReceived i)
     {
         if (i is not { Fence: { } fence, Idempotent: { } marker }) return false;
         if (fence.LeaderEpoch != s.Partition!.LeaderEpoch) return true;
-        if (fence.LastOffset is { } last) return state is not { IsInTransaction: true } || state.LastOffset != last;
+        if (fence.LastOffset is { } last) return !IsStillOpen(state, last);
         return marker.CoordinatorEpoch == state?.CoordinatorEpoch
             && fence.Retries < s.Lead!.MarkerRetries.GetValueOrDefault(marker.ProducerId);
     }
 
+    [Rule("TXN-HANG-1")]
+    private static bool IsStillOpen(ProducerState? state, long lastOffset) =>
+        state is { IsInTransaction: true } && state.LastOffset == lastOffset;
+
+    /// <summary>Each coordinator counts from 0.</summary>
     [Rule("REPL-TXN-11")]
-    private static ImmutableSortedDictionary<long, int> RetriesAfter(Leadership lead, long id, MarkerFence? fence) =>
-        fence is not { LastOffset: null } ? lead.MarkerRetries
-        : fence.Retries == 0 ? lead.MarkerRetries.Remove(id)
-        : lead.MarkerRetries.SetItem(id, fence.Retries);
+    private static ImmutableSortedDictionary<long, int> RetriesAfter(
+        Leadership lead, ProducerState? state, ProducerBatch marker, MarkerFence? fence) =>
+        fence is { Retries: > 0 } ? lead.MarkerRetries.SetItem(marker.ProducerId, fence.Retries)
+        : marker.CoordinatorEpoch == state?.CoordinatorEpoch ? lead.MarkerRetries
+        : lead.MarkerRetries.Remove(marker.ProducerId);
 }

@@ -137,8 +137,8 @@ public sealed partial record Leadership(
     /// <summary>The transaction verifications that coordinators haven't answered yet.</summary>
     public ImmutableArray<Verification> Verifications { get; init; } = [];
 
-    /// <summary>The <see cref="MarkerFence.Retries"/> of each producer's last marker in this leader epoch, unless they
-    /// are 0.</summary>
+    /// <summary>The <see cref="MarkerFence.Retries"/> that each producer's latest coordinator has sent in this leader
+    /// epoch, unless they are 0.</summary>
     internal ImmutableSortedDictionary<long, int> MarkerRetries { get; init; } =
         ImmutableSortedDictionary<long, int>.Empty;
 

@@ -41,7 +41,7 @@ internal static class HangingTransactions
     /// <summary>Returns the suspects for which none of these brokers owes a marker.</summary>
     public static OpenPart[] Unclaimed(OpenPart[] suspects, IEnumerable<CoordinatorsAnswer> answers)
     {
-        var owed = answers.SelectMany(answer => answer.Owed).ToHashSet();
+        var owed = answers.SelectMany(answer => answer.Owed).ToImmutableSortedSet();
         return [.. suspects.Where((_, index) => !owed.Contains(index))];
     }
 

@@ -88,6 +88,10 @@ public sealed partial record AddRequested(long Token, string Id, ProducerIdentit
 {
     /// <inheritdoc cref="InitRequested.Connection"/>
     internal long Connection { get; init; }
+
+    /// <summary>The partitions whose leaders will still verify them. For the others, the response is the confirmation.
+    /// </summary>
+    internal ImmutableSortedSet<PartitionId> Unverified { get; init; } = [];
 }
 
 /// <summary>A producer has sent EndTxn.</summary>

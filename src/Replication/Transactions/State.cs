@@ -67,8 +67,7 @@ public sealed partial record TransactionEntry(Transaction? Stored, Change? Writi
     /// <summary>The latest connection that the id's producer has used in this term, or 0.</summary>
     internal long Connection { get; init; }
 
-    /// <summary>The partitions that the producer has added in this term, and that no leader has asked about yet.
-    /// </summary>
+    /// <summary>The partitions that were added in this term, and that no leader has verified yet.</summary>
     internal ImmutableSortedSet<PartitionId> Unconfirmed { get; init; } = [];
 
     /// <summary>How often markers without a raised epoch were repeated in this term.</summary>

@@ -16,7 +16,7 @@ public partial class TransactionCoordinator
         if (s.Of(i.Id).Stored is not { } t) return Refuse(s, i, TransactionError.InvalidProducerIdMapping);
         if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
         if (t.IsPrepared) return Hold(s, i);
-        s = i.Connection > 0 ? NoteAdded(s, i.Id, i.Partitions.Except(t.Partitions)) : Confirm(s, i.Id, i.Partitions);
+        s = NoteAdded(Confirm(s, i.Id, i.Partitions.Except(i.Unverified)), i.Id, i.Unverified.Except(t.Partitions));
         if (i.Partitions.IsSubsetOf(t.Partitions)) return Accept(s, i, t);
 
         var opened = t with

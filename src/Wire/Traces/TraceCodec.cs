@@ -98,6 +98,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(18, typeof(LogExtent), nameof(LogExtent.CurrentEpoch))]
 [AddedInFormat(19, typeof(ProduceReceived), nameof(ProduceReceived.Fence))]
 [AddedInFormat(19, typeof(TransactionMarker), nameof(TransactionMarker.Fence))]
+[AddedInFormat(19, typeof(AddRequested), nameof(AddRequested.Unverified))]
 [AddedInFormat(19, typeof(VerifyRequested), nameof(VerifyRequested.IsInherited))]
 public sealed partial class TraceCodec
 {

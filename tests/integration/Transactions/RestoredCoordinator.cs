@@ -19,8 +19,8 @@ public sealed class RestoredCoordinator : TransactionalBroker
         Assert.Equal((earlier.ProducerId, earlier.ProducerEpoch), (producer.ProducerId, producer.ProducerEpoch));
         if (version < 12) await Add(producer, Topic);
 
-        Assert.Contains(await Write(producer, version: version),
-            (ErrorCode[])[ErrorCode.InvalidTxnState, ErrorCode.TransactionAbortable]);
+        Assert.Equal(ErrorCode.TransactionAbortable, await Write(producer, version: version));
+        Assert.Equal(ErrorCode.TransactionAbortable, await CommitOffset(producer));
     }
 
     [Fact, Trait("Rule", "REPL-TXN-12")]
@@ -55,6 +55,16 @@ public sealed class RestoredCoordinator : TransactionalBroker
         await Until(async () => await StableOffset() is { Error: ErrorCode.None, Offset: -1 });
     }
 
+    private async Task<ErrorCode> CommitOffset(InitProducerIdResponse producer) =>
+        (await Broker.Send(Apis.TxnOffsetCommit, new()
+        {
+            TransactionalId = Id,
+            GroupId = Group,
+            ProducerId = producer.ProducerId,
+            ProducerEpoch = producer.ProducerEpoch,
+            Topics = [new() { Name = Topic, Partitions = [new() { Offset = 5 }] }],
+        }, 5)).Topics[0].Partitions[0].Error;
+
     private async Task<OffsetFetchPartitionResult> StableOffset() => (await Broker.Send(Apis.OffsetFetch,
         new() { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [0] }], RequireStable = true }, 7))
         .Topics[0].Partitions[0];
@@ -69,14 +79,7 @@ public sealed class RestoredCoordinator : TransactionalBroker
         var producer = await Init();
         await Add(producer, Topic);
         Assert.Equal(ErrorCode.None, await Write(producer));
-        await Broker.Send(Apis.TxnOffsetCommit, new()
-        {
-            TransactionalId = Id,
-            GroupId = Group,
-            ProducerId = producer.ProducerId,
-            ProducerEpoch = producer.ProducerEpoch,
-            Topics = [new() { Name = Topic, Partitions = [new() { Offset = 5 }] }],
-        }, 5);
+        await CommitOffset(producer);
         Assert.Equal(ErrorCode.UnstableOffsetCommit, (await StableOffset()).Error);
         await Stop(1);
 

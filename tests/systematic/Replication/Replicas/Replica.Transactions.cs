@@ -129,6 +129,17 @@ public class ReplicaTransactionsTests
         Assert.Empty(next.After(Marker(4), new ProducersIdle(99, 99)).Lead!.MarkerRetries);
     }
 
+    [Theory, InlineData(0, ReplicaError.FencedLeaderEpoch), InlineData(1, ReplicaError.None)]
+    [Trait("Rule", "REPL-TXN-11")]
+    public void A_marker_without_retries_resets_their_count_only_if_it_is_from_a_new_coordinator(
+        int coordinator, ReplicaError expected)
+    {
+        var next = InTransaction().After(
+            Marker(2) with { Fence = new(new(3), Retries: 9) }, Marker(3, coordinator: coordinator));
+
+        Assert.Equal(expected, ErrorOf(next, Marker(4, coordinator: coordinator) with { Fence = new(new(3), 0) }));
+    }
+
     [Fact, Trait("Rule", "TXN-HANG-1")]
     public void A_hanging_transaction_is_aborted_only_if_its_producer_has_written_nothing_since_it_was_seen()
     {

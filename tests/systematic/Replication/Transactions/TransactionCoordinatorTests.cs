@@ -73,14 +73,14 @@ public sealed class TransactionCoordinatorTests
     [Fact, Trait("Rule", "TXN-VERIFY-2")]
     public void An_inherited_transaction_is_confirmed_only_in_a_partition_that_a_leader_may_have_opened()
     {
-        var inherited = Verify(A) with { IsInherited = true };
-        Take(Init(), Written, Add(A) with { Connection = 1 }, Written);
+        var (add, inherited) = (Add(A) with { Unverified = [A] }, Verify(A) with { IsInherited = true });
+        Take(Init(), Written, add, Written);
         var ongoing = Stored;
         Assert.Equal(InvalidTxnState, Ask(inherited));
-        Take(Verify(A), Add(A) with { Connection = 1 });
+        Take(Verify(A), add);
         Assert.Equal(None, Ask(inherited));
 
-        Take(End(commit: true), Written, Marked(A), Add(A) with { Connection = 1 }, Written);
+        Take(End(commit: true), Written, Marked(A), add, Written);
         Assert.Equal(InvalidTxnState, Ask(inherited));
         Take(new TermBegan(4), new TransactionsRead(4, [new(Id, ongoing)]), new LoadFinished(4));
         Assert.Equal(None, Ask(inherited));
