@@ -51,6 +51,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.KafkaBroker/<Register>", "MoveNext", "set_IsRestart"),
         LeftOut("stale-date", "A coordinator stores times by the date at which it started.",
             "Broker.Groups.CoordinatorLoop", "get_WallOffsetMs", "get_WallOffsetMs"),
+        new("own-date", "A broker deletes old segments by its own date alone.",
+            "Reference.Broker.Partitions.HostedPartition", Getter + nameof(Mistakes.AheadMs)),
     ];
 
     /// <summary>The bugs for the check of the storage. Each leaves out a call.</summary>
@@ -247,6 +249,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
 
         /// <summary>Makes a write to a znode unconditional.</summary>
         public static int Version(ref Coordination.Stat stat) => -1;
+
+        public static long? AheadMs(object clocks) => 0;
 
         public static bool TailKept(object folders) => true;
 

@@ -46,7 +46,8 @@ internal sealed class ClusterSimulation
         Network = new(Scheduler) { Sent = OnSent, SlowWriteOneIn = plan.Mix is null ? 0 : 16, SlowsRefusals = true };
         Scheduler.Calls = IoFaults = new(this, places);
         Partitions = new(Checker.Report) { Changing = (broker, id) => Triggers.Give(Plan.PerKind + broker, $"{id}") };
-        (Theorems, Transactions) = (new(Checker.Report), new(Checker.Report));
+        Theorems = new(Checker.Report);
+        Transactions = new(Checker.Report, new(Theorems.WhyNoReplicatedLog));
         Coordinators = new(Checker.Report, () => Servers.Any(server => server.Clock.Jumps > 0));
         Servers =
             [.. Plan.MachinesOf(plan.Mix).Select(plan.HostOf).Distinct().Select(host => new ServerMachine(this, host))];
@@ -155,7 +156,7 @@ internal sealed class ClusterSimulation
         if (!_isOver && Checker.IsClean)
             Scheduler.Fail($"a process seems to spin: the run has taken {Scheduler.Steps} steps");
 
-        var theorems = Theorems.Conclude();
+        var theorems = Theorems.Conclude() with { Transactions = Transactions.Coverage.Counts };
         var problem = Enum.GetValues<ProblemKind>().Where(kind => Checker.Count(kind) > 0).Select(kind => $"{kind}")
             .FirstOrDefault() ?? (Scheduler.Failure is null ? null : "Aborted");
         return new(Plan, problem, [.. Checker.Findings.Append(Scheduler.Failure).OfType<string>()], _digest.Value,

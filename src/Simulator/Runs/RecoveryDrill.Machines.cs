@@ -8,7 +8,7 @@ namespace Reference.Deterministic.Runs;
 /// <summary>Simulates full disks, failed log directories and clock jumps, none of which may lose data.</summary>
 internal sealed partial class RecoveryDrill
 {
-    private const string Ballast = "ballast";
+    private const string Ballast = "ballast", Dated = "dated";
     private const long EightDaysMs = 8 * 24 * 3_600_000L;
 
     /// <summary>Fills the disks of some brokers. They must still be able to restart, and must recover once a large
@@ -71,6 +71,8 @@ internal sealed partial class RecoveryDrill
     /// still keep the offsets that are committed after the jump.</summary>
     private async Task JumpClocksAsync()
     {
+        if (Operator.Shuffled(run.Brokers).FirstOrDefault(broker => broker.IsHurried) is { } alone)
+            await JumpOneClockAsync(alone);
         var ms = Random.Any(EightDaysMs, EightDaysMs, -EightDaysMs);
         run.Log(Plan.Clients, LogLine.OfFault, $"all clocks jump eight days {(ms > 0 ? "ahead" : "back")}");
         foreach (var clock in run.Servers.Select(server => server.Clock).Append((Clock)access.Clock)) clock.Jump(ms);
@@ -81,6 +83,25 @@ internal sealed partial class RecoveryDrill
         await AwaitHealthAsync();
         await Process.Running.Sleep(2 * ServerMachine.ExpiryCheckMs * 1000L);
         await ReadBackAsync();
+    }
+
+    /// <summary>Sets one broker's date beyond a topic's retention, until it has checked for old segments.</summary>
+    private async Task JumpOneClockAsync(ServerMachine broker)
+    {
+        await CreateTopicAsync(Dated, Plan.PerKind, retentionMs: EightDaysMs / 2);
+        using var cluster = access.NewKafkaClient();
+        using (var producer = new Producer(cluster, new()))
+            for (var partition = 0; partition < Plan.PerKind; partition++)
+                await producer.SendAsync(Dated, null, [1], partition);
+        broker.Log(LogLine.OfFault, "its clock jumps eight days ahead, and later back");
+        broker.Clock.Jump(EightDaysMs);
+        await Process.Running.Sleep(2 * ServerMachine.HurriedRetentionCheckMs * 1000L);
+        broker.Clock.Jump(-EightDaysMs);
+        for (var partition = 0; partition < Plan.PerKind; partition++)
+            if (new ReplicaFiles(run.Brokers, new(Dated, partition)).Starts.Max() > 0)
+                run.Checker.Report(Watching.ServerIoProperties.RecoveriesEndWell.BrokenBy(
+                    $"retention has deleted new records of {Dated}-{partition}, by the date of {broker.Name} alone"));
+        await AskAsync(admin => admin.DeleteTopicsAsync(Dated));
     }
 
     private Task AwaitTroubleAsync(ServerMachine broker, string trouble) => Operator.UntilAsync(

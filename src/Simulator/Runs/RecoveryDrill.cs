@@ -67,13 +67,13 @@ internal sealed partial class RecoveryDrill(ClusterSimulation run, ClusterAccess
         if (HasBrokers) await CreateTopicAsync(RecoveryDrillClients.Name, RecoveryDrillClients.Partitions);
     }
 
-    private Task CreateTopicAsync(string name, int partitions) => AskAsync(admin => admin.CreateTopicsAsync(
-        new CreatableTopic
+    private Task CreateTopicAsync(string name, int partitions, long retentionMs = -1) =>
+        AskAsync(admin => admin.CreateTopicsAsync(new CreatableTopic
         {
             Name = name,
             PartitionCount = partitions,
             ReplicationFactor = Plan.PerKind,
-            Configs = [new() { Name = "retention.ms", Value = "-1" }],
+            Configs = [new() { Name = "retention.ms", Value = $"{retentionMs}" }],
         }));
 
     /// <summary>

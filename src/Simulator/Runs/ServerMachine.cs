@@ -18,7 +18,7 @@ namespace Reference.Deterministic.Runs;
 /// values in a calm run, and are short in others.</remarks>
 internal sealed class ServerMachine
 {
-    public const int SegmentBytes = 8 * 1024, ExpiryCheckMs = 50_000;
+    public const int SegmentBytes = 8 * 1024, ExpiryCheckMs = 50_000, HurriedRetentionCheckMs = 10_000;
 
     private const int PeerPort = 2888, RestartUs = 2_000_000, ControllerIds = 10;
 
@@ -289,7 +289,7 @@ internal sealed class ServerMachine
                 {
                     Protocol = new() { Timeouts = new(SessionMs: 3000, HeartbeatIntervalMs: 1000) },
                 },
-                LogRetentionCheckIntervalMs = 10_000,
+                LogRetentionCheckIntervalMs = HurriedRetentionCheckMs,
                 TransactionTimeoutCheckIntervalMs = 1000,
                 LogCleanerBackoffMs = 5000,
                 LogCleanerDedupeBufferSize = 200 * Id,      // a few dozen keys at most, so that passes end early
@@ -327,7 +327,7 @@ internal sealed class ServerMachine
             Transactions = (partition, given) => _run.Triggers.AddTo(Machine,
             [
                 .. own.Transactions(partition, given), _run.Coordinators.OfTransactions(partition),
-                _run.Transactions.OfCoordinator(Id),
+                _run.Transactions.OfCoordinator(Id, partition),
             ]),
         }), Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks(ControllerNode.EnsembleOf(settings)) : null,
             IsWatched ? duties.Around : null);

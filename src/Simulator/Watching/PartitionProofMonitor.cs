@@ -19,6 +19,10 @@ internal sealed class PartitionProofMonitor(PartitionId id, Action<Broken> repor
     private long _inside, _outside, _afterResort, _lost, _lostFrom = long.MaxValue;
     private int _elections;
 
+    /// <summary>Why the partition isn't the log that the proof of transactions assumes, or null if it is.</summary>
+    public Assumption? WhyNoReplicatedLog =>
+        _broken ?? (_lostFrom < long.MaxValue ? Assumption.LastResortLosesNothing : null);
+
     public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Open(BrokerId broker, ReplicaState first)
     {
         Assume(Assumption.RecordsHaveEpochs, first.Log.IsEmpty || EntryAt(first.Log, first.Log.Start) is not null);

@@ -28,6 +28,9 @@ internal sealed class ProofAssumptionMonitor(Action<Broken> report)
     public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Of(int broker, PartitionId id,
         ReplicaState first) => TermsOf(id).Open(new(broker), first);
 
+    /// <inheritdoc cref="PartitionProofMonitor.WhyNoReplicatedLog"/>
+    public Assumption? WhyNoReplicatedLog(PartitionId id) => _partitions.GetValueOrDefault(id)?.WhyNoReplicatedLog;
+
     /// <summary>Checks the durable state with which an ensemble server starts. See <c>MayStart</c> in
     /// Zab.System.dfy.</summary>
     public void Starting(EnsembleHistory ensemble, NodeId node, Durable found)

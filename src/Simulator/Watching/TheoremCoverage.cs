@@ -11,6 +11,8 @@ internal enum Assumption
 
     RecordsHaveEpochs, NoDeletedTopic, RestartKeepsLogStart, RestartKeepsCommitted, RestartKeepsLeaderEpoch,
     RestartRaisesNoWatermark, CommandsAreCurrent, ElectableKeepsItsLog, EmptyFollowerAsksForItsEpoch, EmptyLogsFit,
+
+    EpochForEachTransaction, LastResortLosesNothing, OnlyCoordinatorsAbort,
 }
 
 /// <summary>Counts commits. A commit isn't covered by the proofs if its ensemble or partition has violated an
@@ -33,7 +35,7 @@ internal sealed record CommitCounts(long All, IReadOnlyDictionary<Assumption, lo
 
     /// <summary>Rounds the covered share down, so that 100% means all.</summary>
     public string Describe(string what) =>
-        $"the theorems cover {Math.Floor(CoveredShare * 1000) / 10:0.#}% of {All:N0} {what}" + (Outside.Count == 0 ? ""
+        $"the theorems cover {(All == 0 ? 1000 : 1000 * (All - Outside.Values.Sum()) / All) / 10.0:0.#}% of {All:N0} {what}" + (Outside.Count == 0 ? ""
             : "; outside: "
                 + string.Join(", ", OutsideShares.Select(s => $"{s.Key} {Outside[s.Key]:N0} ({s.Value * 100:F2}%)")));
 }
@@ -51,14 +53,21 @@ internal sealed record TheoremCoverage(CommitCounts Ensemble, CommitCounts Parti
 {
     public static readonly TheoremCoverage None = new(CommitCounts.None, CommitCounts.None, 0, 0, 0);
 
+    /// <summary>The decisions of transaction coordinators, to commit or to abort.</summary>
+    public CommitCounts Transactions { get; init; } = CommitCounts.None;
+
     public static TheoremCoverage Sum(IEnumerable<TheoremCoverage> parts) => parts.Aggregate(None, (a, b) => new(
         a.Ensemble + b.Ensemble, a.Partitions + b.Partitions, a.LastResorts + b.LastResorts,
         a.CommitsAfterLastResort + b.CommitsAfterLastResort, a.RecordsLost + b.RecordsLost,
-        a.ZabSteps + b.ZabSteps, a.ZabStepsWithDuties + b.ZabStepsWithDuties));
+        a.ZabSteps + b.ZabSteps, a.ZabStepsWithDuties + b.ZabStepsWithDuties)
+    {
+        Transactions = a.Transactions + b.Transactions,
+    });
 
     public string[] Describe() =>
     [
         Ensemble.Describe("transactions of the ensemble"), Partitions.Describe("commits of partitions"),
+        Transactions.Describe("transactions of producers"),
         $"elections of last resort: {LastResorts:N0}, committed records that they lost: {RecordsLost:N0}, "
             + $"covered commits after them: {CommitsAfterLastResort:N0}",
         "those theorems are about safety; ZAB's duties of progress apply to "

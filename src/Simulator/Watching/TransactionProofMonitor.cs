@@ -11,14 +11,16 @@ namespace Reference.Deterministic.Watching;
 
 /// <summary>Lets the proved model compare what transaction coordinators and partitions send with what the other side
 /// gets, so that the code in between can't drop or invent a field. Each broker judges its own cores' steps.</summary>
-internal sealed class TransactionProofMonitor(Action<Broken> report)
+internal sealed class TransactionProofMonitor(Action<Broken> report, TransactionCoverage coverage)
 {
     private const int VersionThatRaisesEpochs = 2;
 
     private readonly DeliveryJudge _judge = new();
 
-    public IStepObserver<TransactionsState, TransactionInput, TransactionEffect> OfCoordinator(int broker) =>
-        new CoordinatorObserver(this, broker);
+    public TransactionCoverage Coverage => coverage;
+
+    public IStepObserver<TransactionsState, TransactionInput, TransactionEffect> OfCoordinator(int broker, int log) =>
+        new CoordinatorObserver(this, broker, log);
 
     public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> OfReplica(int broker, PartitionId id) =>
         new ReplicaObserver(this, broker, id);
@@ -27,9 +29,12 @@ internal sealed class TransactionProofMonitor(Action<Broken> report)
     public void SentByOperator(WriteTxnMarkersRequest request)
     {
         foreach (var m in request.Markers)
+        {
+            coverage.NoteAbortByOthers(m.ProducerId);
             foreach (var partition in TransactionRecords.PartitionsOf(m.Topics))
                 _judge.Send(partition, new(new(m.ProducerId, m.ProducerEpoch), m.Committed, m.CoordinatorEpoch,
                     m.TransactionVersion >= VersionThatRaisesEpochs));
+        }
     }
 
     private void Report(Refusal? refusal, PartitionId partition, int broker)
@@ -38,7 +43,7 @@ internal sealed class TransactionProofMonitor(Action<Broken> report)
         report(new(TransactionsJudge.Invariant, TransactionsJudge.Claim, $"broker {broker}, {partition}: {refusal}"));
     }
 
-    private sealed class CoordinatorObserver(TransactionProofMonitor monitor, int broker)
+    private sealed class CoordinatorObserver(TransactionProofMonitor monitor, int broker, int log)
         : IStepObserver<TransactionsState, TransactionInput, TransactionEffect>
     {
         private readonly DeliveryJudge _judge = monitor._judge;
@@ -48,6 +53,7 @@ internal sealed class TransactionProofMonitor(Action<Broken> report)
         public void Stepped(TransactionsState before, TransactionInput input,
             in Step<TransactionsState, TransactionEffect> step)
         {
+            monitor.Coverage.Count(log, input, step.Effects);
             if (input is TransactionRequest request) _requests[request.Token] = request;
             if (input is MarkerAnswered answer
                 && _markers.Remove((answer.Epoch, answer.Id, answer.Partition), out var marker))
@@ -82,6 +88,8 @@ internal sealed class TransactionProofMonitor(Action<Broken> report)
         public void Stepped(ReplicaState before, ReplicaInput input, in Step<ReplicaState, ReplicaEffect> step)
         {
             monitor.Report(monitor._judge.Refuses(id, before, input), id, broker);
+            if (input is ProduceReceived { Fence.LastOffset: not null, Idempotent: { } abort } && step.Ignored is null)
+                monitor.Coverage.NoteAbortByOthers(abort.ProducerId);
             if (input is ProduceReceived { Acks: Acks.All, Idempotent: { IsMarker: true } marker } request)
                 _markers[request.Token] = new(marker.ProducerId, marker.Epoch);
             foreach (var effect in step.Effects)

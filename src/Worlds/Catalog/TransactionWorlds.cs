@@ -101,6 +101,13 @@ internal static class TransactionWorlds
         },
     };
 
+    public static TransactionSetup DeposedGroup => new(1, 1, 1, RaisesEpoch: false)
+    {
+        HasGroup = true,
+        KeepsDeposedGroup = true,
+        Faults = new() { LeaderFailovers = 1 },
+    };
+
     public static TransactionSetup Late(Lateness late, bool raisesEpoch) =>
         One(raisesEpoch, new() { LateMessages = 1 }) with { Late = late };
 

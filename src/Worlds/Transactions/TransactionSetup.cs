@@ -63,6 +63,9 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
     /// <summary>Whether each transaction processes the group's next input, and commits its offset.</summary>
     public bool HasGroup { get; init; }
 
+    /// <summary>Whether a replaced coordinator of the group still answers OffsetFetch, as after a long pause.</summary>
+    public bool KeepsDeposedGroup { get; init; }
+
     /// <summary>Whether a record is committed only once a follower has copied it, in a step of its own. A world with a
     /// group has no followers.</summary>
     public bool HasFollowers { get; init; }
@@ -120,6 +123,7 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
             + $"{Words.Count(Producers, "producer")} with {Words.Count(Transactions, "transaction")}, "
             + $"{Words.Count(Partitions, "partition")}{(HasFollowers ? " with followers" : "")}"
             + (HasGroup ? ", a group's offsets" : "") + (HasConnections ? ", connections" : "")
+            + (KeepsDeposedGroup ? ", a deposed coordinator that answers" : "")
             + string.Concat(faults.Where(f => f.Count > 0).Select(f => $", {Words.Count(f.Count, f.Noun)}"));
     }
 

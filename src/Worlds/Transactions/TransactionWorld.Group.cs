@@ -33,6 +33,14 @@ internal sealed partial record TransactionWorld
             ? (int)(found.Offset?.Offset ?? 0)
             : null;
 
+    /// <summary>Returns the stable offset from the deposed coordinator, or null if it gives none. Nothing that it
+    /// writes is committed.</summary>
+    private long? FetchFromDeposed() => _deposedGroup is not null
+        && _cores.Groups.Take(_deposedGroup, OffsetFetch(requiresStable: true)).Effects
+            is [Answer { Body: OffsetsAnswer { Unstable.IsEmpty: true, Offsets: [var found] } }]
+            ? found.Offset?.Offset ?? 0
+            : null;
+
     /// <summary>Returns the step that answers an OffsetFetch. A write that confirms the coordinator's leadership is
     /// committed at once, because it changes nothing.</summary>
     private (CoordinatorState Before, GroupInput Input, Step<CoordinatorState, GroupEffect> Step) AnswerFetch(

@@ -58,7 +58,7 @@ internal sealed partial record TransactionWorld
                 m.Partition == at && m.Kind is MessageKind.Verify or MessageKind.Verified),
         };
         return at == _setup.Partitions
-            ? world.LoadGroup()
+            ? (world with { _deposedGroup = _setup.KeepsDeposedGroup ? _group : null }).LoadGroup()
             : old.Waiting.Aggregate(world,
                 (next, m) => next.Respond(m.Token, (short)ReplicaError.NotLeader, ProducerIdentity.None));
     }

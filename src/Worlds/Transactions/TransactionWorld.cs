@@ -54,6 +54,7 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>, IDif
     private TransactionsState _coordinator = TransactionsState.Start;
     private ImmutableArray<CoordinatorLog> _logs;
     private CoordinatorState _group = CoordinatorState.Start;
+    private CoordinatorState? _deposedGroup;
     [NotInFingerprint("it follows from the group's generation")]
     private GroupRecord? _membership;
     private SeenTransactions _seen = SeenTransactions.None;
@@ -130,6 +131,7 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>, IDif
         f.Add(_coordinator);
         f.AddAll(_logs);
         f.Add(_setup.HasGroup ? _group : null);
+        if (_setup.KeepsDeposedGroup) f.Add(_deposedGroup);
         f.Add(_setup.ForgetsStableRecords ? Undecided() : _seen);
         f.Add(_faults);
         f.Add(_lastProducerId);

@@ -182,3 +182,11 @@ internal class LateMarkerEndsTheNext(BrokerId me, long lagTimeMaxMs) : Replica(m
     /// <inheritdoc/>
     protected override bool MayBeLate(ReplicaState s, ProducerState? state, ProduceReceived i) => false;
 }
+
+/// <summary>Bug F23: a group's coordinator answers a stable OffsetFetch from memory, although it may have been
+/// replaced.</summary>
+internal class DeposedCoordinatorAnswers(GroupSettings settings) : Coordinator(settings), IModelExempt
+{
+    /// <inheritdoc/>
+    protected override bool MustConfirmLeadership(CoordinatorState s, OffsetsRequested i) => false;
+}

@@ -69,6 +69,9 @@ public static partial class ZooBugs
             [typeof(LateMarkerEndsTheNext)],
             TransactionWorlds.Entry("txn39-marker", TransactionWorlds.Late(Lateness.Others, raisesEpoch: false)),
             ByExplorer, "TXN-INV-6"),
+        new("F23", "TXN-OFFSETS-5", "A deposed coordinator returns an old offset as stable.",
+            [typeof(DeposedCoordinatorAnswers)],
+            TransactionWorlds.Entry("txn39-deposed", TransactionWorlds.DeposedGroup), ByExplorer, "TXN-INV-12"),
     ];
 
     private static WorldEntry Calm => TransactionWorlds.Entry("txn39-calm", Plain(1, 2, default));

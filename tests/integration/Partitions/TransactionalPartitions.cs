@@ -60,6 +60,23 @@ public sealed class TransactionalPartitions : IAsyncLifetime
             Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1 }] }],
         })).Topics[0].Partitions[0].Offset;
 
+    [Fact, Trait("Rule", "TXN-HANG-1")]
+    public async Task The_abort_of_a_hanging_transaction_counts_once_it_is_in_the_leaders_log()
+    {
+        using var leader = await _all.Connect(1);
+        Assert.Equal(ErrorCode.None, (await Write(leader, 0)).Error);
+        await _all.StopAsync(2, cleanly: true);
+        var done = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var host = _all.Brokers[1].Partitions;
+
+        host.Post(new InternalMarker(host, T0, 7, 0, commit: false, 0, timeoutMs: 1, done.SetResult)
+        {
+            Fence = new(new(0), Retries: 0) { LastOffset = 0 },
+        });
+
+        Assert.Equal((ErrorCode.None, 2), (await done.Task, _all.Brokers[1].ReplicaOf(T0).Log.End));
+    }
+
     [Fact, Trait("Rule", "REPL-TXN-6"), Trait("Rule", "REPL-TXN-7")]
     public async Task A_new_leader_hides_an_open_transaction_until_its_marker()
     {

@@ -46,6 +46,7 @@ public class RecoveryDrillTests
     [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
     [InlineData("trusted-backup", "RestoreMetadata", "lacks the")]
     [InlineData("stale-date", "JumpClocks", "although it has committed")]
+    [InlineData("own-date", "JumpClocks", "retention has deleted new records")]
     public void Simulated_restores_and_clock_jumps_find_each_planted_bug(
         string bug, string disaster, string finding) =>
         Assert.Contains(finding, FirstFindingAmong(WithBrokers.Where(plan => !plan.Mix!.Preallocates)
