@@ -1,5 +1,6 @@
-// The logs of Transactions.Log.dfy aren't an assumption: until a last resort, the partition of Partition.System.dfy
-// behaves like one. `__transaction_state` is such a partition too, of which each transactional id has some records.
+// The logs of Transactions.Log.dfy aren't an assumption: until a last resort loses records, the partition of
+// Partition.System.dfy behaves like one. `__transaction_state` is such a partition too, of which each transactional id
+// has some records.
 include "Partition.Theorems.dfy"
 include "Transactions.Log.dfy"
 
@@ -12,7 +13,12 @@ module TransactionsLink {
   import opened PartitionTheorems
   import R = ReplicatedLog
 
-  ghost predicate HasNoResort(x: Cluster) { forall e | e in x.terms :: !x.terms[e].isResort }
+  // Each leader of the last resort began with all that earlier leaders have committed, even after they were deposed.
+  ghost predicate ResortsLoseNothing(x: Cluster) {
+    forall e, later {:trigger x.terms[e], x.terms[later].isResort} |
+      e in x.terms && later in x.terms && e < later && x.terms[later].isResort ::
+      x.terms[e].committed <= x.terms[later].base
+  }
 
   ghost predicate IsHeld(x: Cluster, log: Log) { log == [] || exists e | e in x.terms :: log <= x.terms[e].log }
 
@@ -49,7 +55,7 @@ module TransactionsLink {
 
   // A leader appends to its own log, which is one of `l.held`. No other event adds to those.
   lemma APartitionIsAReplicatedLog(x: Cluster, e: Event, l: R.Log<Record>) returns (next: R.Log<Record>, steps: nat)
-    requires IsReachable(x) && CanHappen(x, e) && HasNoResort(Then(x, e)) && IsViewOf(l, x)
+    requires IsReachable(x) && CanHappen(x, e) && ResortsLoseNothing(Then(x, e)) && IsViewOf(l, x)
     ensures IsViewOf(next, Then(x, e)) && Becomes(l, next, steps)
     ensures next.held != l.held ==> e.Acts? && e.a.Append? && R.MayLead(l, x.At(e.b).log)
   {
@@ -132,7 +138,8 @@ module TransactionsLink {
   }
 
   lemma ACommit(x: Cluster, e: Event, l: R.Log<Record>) returns (next: R.Log<Record>, steps: nat)
-    requires IsReachable(x) && CanHappen(x, e) && HasNoResort(Then(x, e)) && IsViewOf(l, x) && e.Acts? && e.a.Commit?
+    requires IsReachable(x) && CanHappen(x, e) && ResortsLoseNothing(Then(x, e)) && IsViewOf(l, x)
+    requires e.Acts? && e.a.Commit?
     ensures IsViewOf(next, Then(x, e)) && Becomes(l, next, steps) && next.held == l.held
   {
     hide After, IsDelivered, Inv, Shared, NodeOk;
@@ -172,7 +179,7 @@ module TransactionsLink {
   }
 
   lemma CommitsFormOneLine(x: Cluster, a: int, b: int)
-    requires IsReachable(x) && HasNoResort(x) && a in x.terms && b in x.terms
+    requires IsReachable(x) && ResortsLoseNothing(x) && a in x.terms && b in x.terms
     ensures x.terms[a].committed <= x.terms[b].committed || x.terms[b].committed <= x.terms[a].committed
   {
     var earlier, later := Min(a, b), Max(a, b);

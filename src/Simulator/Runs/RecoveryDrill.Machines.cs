@@ -2,6 +2,7 @@ using Reference.Clients.Kafka;
 using Reference.Deterministic.Machines;
 using Reference.Deterministic.Scheduling;
 using Reference.Hosting;
+using Reference.Wire.Protocol;
 
 namespace Reference.Deterministic.Runs;
 
@@ -90,15 +91,15 @@ internal sealed partial class RecoveryDrill
     {
         await CreateTopicAsync(Dated, Plan.PerKind, retentionMs: EightDaysMs / 2);
         using var cluster = access.NewKafkaClient();
-        using (var producer = new Producer(cluster, new()))
-            for (var partition = 0; partition < Plan.PerKind; partition++)
-                await producer.SendAsync(Dated, null, [1], partition);
+        using var producer = new Producer(cluster, new());
+        var sent = await Substitutes.ForTask.WhenAll(
+            Enumerable.Range(0, Plan.PerKind).Select(partition => producer.SendAsync(Dated, null, [1], partition)));
         broker.Log(LogLine.OfFault, "its clock jumps eight days ahead, and later back");
         broker.Clock.Jump(EightDaysMs);
         await Process.Running.Sleep(2 * ServerMachine.HurriedRetentionCheckMs * 1000L);
         broker.Clock.Jump(-EightDaysMs);
-        for (var partition = 0; partition < Plan.PerKind; partition++)
-            if (new ReplicaFiles(run.Brokers, new(Dated, partition)).Starts.Max() > 0)
+        foreach (var (partition, delivery) in sent.Index())
+            if (delivery.Error == ErrorCode.None && new ReplicaFiles(run.Brokers, new(Dated, partition)).AreAllEmpty)
                 run.Checker.Report(Watching.ServerIoProperties.RecoveriesEndWell.BrokenBy(
                     $"retention has deleted new records of {Dated}-{partition}, by the date of {broker.Name} alone"));
         await AskAsync(admin => admin.DeleteTopicsAsync(Dated));

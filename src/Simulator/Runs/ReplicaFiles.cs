@@ -12,6 +12,8 @@ internal sealed class ReplicaFiles(IEnumerable<ServerMachine> brokers, Partition
     /// <summary>The first offset of each replica.</summary>
     public IEnumerable<long> Starts => _logs.Select(log => log.Keys.FirstOrDefault());
 
+    public bool AreAllEmpty => _logs.TrueForAll(log => log.Count == 0);
+
     /// <summary>Whether no replica is empty, and one replica has all the others' records without a gap. The controller
     /// should then elect a leader without waiting for an operator.</summary>
     public bool HasObviousLeader => _logs.TrueForAll(log => log.Count > 0) && _logs.Exists(best =>
