@@ -26,6 +26,8 @@ internal sealed record CommitCounts(long All, IReadOnlyDictionary<Assumption, lo
     public SortedDictionary<Assumption, double> OutsideShares =>
         new(Outside.ToDictionary(one => one.Key, one => (double)one.Value / All));
 
+    private long CoveredPerMille => All == 0 ? 1000 : 1000 * (All - Outside.Values.Sum()) / All;
+
     public static CommitCounts Of(long inside, Assumption? broken, long outside) => new(inside + outside,
         outside == 0 ? None.Outside : new Dictionary<Assumption, long> { [broken!.Value] = outside });
 
@@ -35,7 +37,7 @@ internal sealed record CommitCounts(long All, IReadOnlyDictionary<Assumption, lo
 
     /// <summary>Rounds the covered share down, so that 100% means all.</summary>
     public string Describe(string what) =>
-        $"the theorems cover {(All == 0 ? 1000 : 1000 * (All - Outside.Values.Sum()) / All) / 10.0:0.#}% of {All:N0} {what}" + (Outside.Count == 0 ? ""
+        $"the theorems cover {CoveredPerMille / 10.0:0.#}% of {All:N0} {what}" + (Outside.Count == 0 ? ""
             : "; outside: "
                 + string.Join(", ", OutsideShares.Select(s => $"{s.Key} {Outside[s.Key]:N0} ({s.Value * 100:F2}%)")));
 }

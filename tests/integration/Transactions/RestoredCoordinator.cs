@@ -55,6 +55,35 @@ public sealed class RestoredCoordinator : TransactionalBroker
         await Until(async () => await StableOffset() is { Error: ErrorCode.None, Offset: -1 });
     }
 
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "REPL-TXN-10")]
+    public async Task A_producer_on_librdkafka_aborts_its_first_transaction_and_commits_the_second()
+    {
+        await RestoreWithOpenTransaction($"{Interval}=3600000");
+        var patience = TimeSpan.FromSeconds(60);
+        using var producer = new Confluent.Kafka.ProducerBuilder<Confluent.Kafka.Null, string>(
+            [new("bootstrap.servers", $"127.0.0.1:{PortOf(1)}"), new("transactional.id", Id)])
+            .SetLogHandler((_, _) => { }).Build();
+
+        var refusal = await Testing.Users.OnOwnThread(() =>
+        {
+            producer.InitTransactions(patience);
+            var first = Record.Exception(Transact);
+            if (first is not null) producer.AbortTransaction(patience);
+            Transact();
+            return first;
+        });
+
+        Assert.IsType<Confluent.Kafka.KafkaTxnRequiresAbortException>(refusal);
+        await Until(async () => await ReadCommitted() == (4, 1));
+
+        void Transact()
+        {
+            producer.BeginTransaction();
+            producer.Produce(Topic, new() { Value = "new" });
+            producer.CommitTransaction(patience);
+        }
+    }
+
     private async Task<ErrorCode> CommitOffset(InitProducerIdResponse producer) =>
         (await Broker.Send(Apis.TxnOffsetCommit, new()
         {
