@@ -1,224 +1,115 @@
 // FailoverEnds isn't empty: in this run, two of three voters elect server 1, which has to catch up. It is elected
-// again, and commits a proposal after the theorem's bound. The run follows a script with these lines:
-//
-//   -16 to -6   like -2 to 8. Server 0 has one more transaction, but also a failure, so server 1 wins.
-//    -5 to -3   Server 1 copies that history, and steps down.
-//    -2 to 0    Both servers start, and their link opens.
-//     1 to 18   They elect until 6, and synchronize until 12. Then the alarms of those phases fire.
-//    19 to 24   A loop: 19 and 20 check the quorum if that is due, 21 to 23 ping, and 24 is a tick.
-//    25 to 30   Server 1 proposes a transaction, and both commit it.
-//    31 to 36   like 19 to 24, for ever.
-include "Failover.System.dfy"
+// again, and sends its history to the third voter, which has lost its disk. That transfer takes longer than a message
+// may. The voter regains its vote, and all commit a proposal after the theorem's bound.
+include "Failover.Script.dfy"
 
 module FailoverExample {
   import opened Failover
   import opened FailoverSystem
+  import opened FailoverScript
 
-  lemma ThereIsARun() returns (r: Run, copy: nat, proposal: nat)
+  lemma ThereIsARun() returns (r: Run, copy: nat, transfer: nat, proposal: nat)
     ensures IsRun(r) && r == RunOf(r.events)
-    ensures ServerAt(r, copy, 1).copies && Now(r, proposal) > 10000
+    ensures ServerAt(r, copy, 1).copies
+    ensures r.events(transfer).Act? && r.events(transfer).step.input == Received(1, Data)
+    ensures Now(r, transfer) == 30 && !ServerAt(r, transfer, 2).hasVote
     ensures r.events(proposal).Act? && r.events(proposal).step.input.Proposed?
+    ensures Now(r, proposal) == 23999 && ServerAt(r, proposal, 2).hasVote
   {
+    hide MayHappen, IsPunctual, IsLinkPunctual, LinkFits, ThirdLinkFits;
     r := RunOf((k: nat) => EventOf(At(k)));
-    assert IsPossible(r) by {
-      hide EventOf, MayHappen, IsPunctual, IsLinkPunctual, HostFits, LinkFits;
-      forall k: nat ensures MayHappen(r, k) { Always(r, k); IsAllowed(r, k); }
-      forall k: nat, i: nat | i <= 1 ensures IsPunctual(r, k, i) { Always(r, k); IsInTime(r, k, i, 2); }
-      forall k: nat, i: nat, p: nat | i <= 1 && p != i ensures IsLinkPunctual(r, k, i, p) {
-        Always(r, k); IsInTime(r, k, i, p);
-      }
-      forall time ensures Reaches(r, time) { var k := TimePasses(time); Always(r, k); }
-      reveal IsPossible();
-    }
+    ItIsPossible(r);
     assert Reached(r, 1) == {0, 1} && IsHub(r, 1);
-    Multiplies(20, 200); Multiplies(7, 728);
+    Multiplies(20, 200); Multiplies(7, 1028);
     reveal IsFavourable();
-    copy := ReachesLine(-4);
-    proposal := ReachesLine(25);
-    Always(r, copy); Always(r, proposal); Read(25);
+    copy := ComesTo(-4, 0);
+    transfer := ComesTo(21, 13);
+    proposal := ComesTo(25, 0);
+    Always(r, copy); Always(r, transfer); Always(r, proposal); ReadTurn(13, 21); ReadLine(25, true);
+  }
+
+  lemma ItIsPossible(r: Run)
+    requires IsScripted(r)
+    ensures IsPossible(r)
+  {
+    hide EventOf, MayHappen, IsPunctual, IsLinkPunctual, HostFits, LinkFits, ThirdLinkFits;
+    forall k: nat ensures MayHappen(r, k) {
+      Always(r, k);
+      if At(k).t == 0 { LineIsAllowed(r, k); } else { TurnIsAllowed(r, k); }
+    }
+    forall k: nat, i: nat | i <= 2 ensures IsPunctual(r, k, i) { Always(r, k); IsInTime(r, k, i, 3); }
+    forall k: nat, i: nat, p: nat | i <= 2 && p != i ensures IsLinkPunctual(r, k, i, p) {
+      Always(r, k); IsInTime(r, k, i, p);
+    }
+    forall time ensures Reaches(r, time) { var k := TimePasses(time); Always(r, k); }
+    reveal IsPossible();
   }
 
   lemma Multiplies(n: nat, x: nat) ensures Product(n, x) == n * x {}
 
-  function RunOf(events: nat -> Event): Run {
-    Run(3, {0, 1, 2}, {0, 1}, {}, {(0, 1)}, 20, Times(2, 10, 20, 200, 200, 1000, 10000, 4000, 0), -1, 4000, events)
-  }
+  // ---- The order of lines and turns
 
-  // ---- The script
+  // The next line, the turn that comes first or 0, the time, and the time of the next check.
+  datatype Place = Place(n: int, t: int, now: int, check: int)
 
-  // The line that line n repeats.
-  function Like(n: int): int { if n < -5 then n + 14 else if n > 30 then n - 12 else n }
+  function Awaited(w: Place): int { if w.t > 0 then w.t else Before(w.n, w.now >= 0) }
 
-  // The usual line whose state is nearest to that before line n.
-  function Near(n: int): int { if -5 <= n <= -3 then 9 else if 25 <= n <= 30 then 19 else Like(n) }
-
-  predicate IsStep(n: int) { -16 <= n <= 35 && Like(n) != 0 && n != 24 }
-
-  function For(i: nat, n: int): Ballot {
-    Ballot(Looking, if i == 0 then Vote(0, 1, 0, 1) else Vote(0, if n < -2 then 0 else 1, 1))
-  }
-
-  function TwoFrom(first: int, n: int): Zxid { if n >= first then 2 else 0 }
-
-  opaque function Three<T>(p: nat, it: T, others: T): (row: seq<T>)
-    ensures |row| == 3 && forall q | 0 <= q < 3 :: row[q] == if q == p then it else others
-  { seq(3, q => if q == p then it else others) }
-
-  opaque function Peers(first: Peer, second: Peer): (row: seq<Peer>)
-    ensures |row| == 3 && row[0] == first && row[1] == second && row[2] == Stranger
-  { [first, second, Stranger] }
-
-  // The servers before line n.
-  function Leader(n: int): Server {
-    var m, own, copies, hasLeft := Near(n), For(1, n).vote, -4 <= n <= -3, -2 <= n <= -1;
-    var stage := if m <= 7 then 0 else if m <= 9 then 1 else if m <= 11 then 2 else 3;
-    var it := Peer(m > 1, if m <= 4 then NoBallot else For(if m == 5 then 0 else 1, n), false,
-                   if copies then 3 else 2 * stage, m > 7, m > 7 && m != 20, copies, TwoFrom(30, n),
-                   if copies then For(0, n).vote else NoVote);
-    Server(1, {0, 1, 2}, false, false, 20, Peers(it, Stranger.(position := TwoFrom(28, n))),
-           if m <= 5 then Elects else Leads, stage, if hasLeft then Vote(-1, 0, 1) else own, own, 0, false, hasLeft,
-           m > 1 || hasLeft, false, if 26 <= n <= 27 then 1 else 0, 0, if m <= 7 then 0 else 1,
-           if copies then it.history else own, copies, false, TwoFrom(26, n), TwoFrom(30, n))
-  }
-
-  function Follower(n: int): Server {
-    var m, own := if n == -2 then 9 else Near(n), if n == -16 then NoVote else For(0, n).vote;
-    var vote := For(1, n - 1).vote;
-    var stage := if m <= 6 then 0 else if m <= 8 then 1 else if m <= 10 then 3 else if m <= 12 then 5 else 6;
-    var heard := if m <= 3 then NoBallot else Ballot(if m <= 6 then Looking else Leading, vote);
-    Server(0, {0, 1, 2}, false, false, 20, Peers(Stranger, Stranger.(linked := m > 2, ballot := heard)),
-           if m <= 6 then Elects else Follows, stage, if m <= 3 then own else vote, own, 0, false, false, m > 2, false,
-           if 27 <= n <= 28 then 1 else 0, 0, if m <= 8 then 0 else 1, own, false, false, TwoFrom(27, n),
-           TwoFrom(31, n))
-  }
-
-  function Actor(n: int): nat {
-    var m := Like(n);
-    if m == -4 || m == -2 || 2 <= m <= 3 || m == 6 || m == 8 || m == 10 || m == 12 || 16 <= m <= 18 || m == 22
-       || m == 26 || m == 28 || m == 30 then 0 else 1
-  }
-
-  function Note(n: int): Ballot {
-    if Like(n) == 5 then Ballot(Leading, For(1, n).vote) else For(if Like(n) == 2 then 0 else 1, n)
-  }
-
-  predicate Sends(n: int) { 6 <= Like(n) <= 11 || 21 <= Like(n) <= 22 || -5 <= n <= -4 || n == 25 || 28 <= n <= 29 }
-
-  function Mail(n: int): Message {
-    var m := Like(n);
-    if m == 6 then CEpoch(0, true) else if m == 7 then NewEpoch(1) else if m == 8 then AckEpoch(true, For(0, n).vote)
-    else if m == 9 then NewLeader else if m == 10 then AckNewLeader else if m == 11 then UpToDate
-    else if m == -5 then Fetch else if m == -4 then Copy(true)
-    else if m == 25 then Propose(2) else if m == 28 then Ack(2) else if m == 29 then Commit(2)
-    else if m == 21 then Ping else Pong
-  }
-
-  function InputOf(n: int): Input {
-    var m, p := Like(n), 1 - Actor(n);
-    if Sends(n - 1) then Received(p, Mail(n - 1))
-    else if m < 0 then Started else if m <= 2 then Connected(p)
-    else if m <= 6 then Told(p, Note(if m == 6 then n - 1 else n - 2))
-    else if m == 13 || m == 16 then Fired(Resend) else if m == 14 || m == 17 then Fired(Discovery)
-    else if m == 15 || m == 18 then Fired(Synchronization) else if m == 19 then Fired(QuorumCheck)
-    else if m == 20 then Received(p, Pong) else if m == 21 then Other else if m == 25 then Proposed else Persisted(1, 2)
-  }
-
-  function OutputOf(n: int): Output {
-    Output(if 1 <= Like(n) <= 3 || Like(n) == 5 then [Note(n)] else [], if Sends(n) then [Mail(n)] else [], n == -3)
-  }
-
-  predicate Arms(n: int, a: Alarm) {
-    || (a.Discovery? && 5 <= n <= 6) || (a.Synchronization? && 8 <= n <= 9) || (a.QuorumCheck? && (n == 11 || n == 19))
-    || (a.Heartbeat? && (n == 11 || n == 21)) || (a.LeaderSilent? && (n == 12 || n == 22))
-    || (a.Resend? && -3 <= n <= -1)
-  }
-
-  opaque function Armed(n: int): (armed: seq<Alarm>) ensures forall a :: a in armed <==> Arms(n, a) {
-    if 5 <= n <= 6 then [Discovery] else if 8 <= n <= 9 then [Synchronization]
-    else if n == 11 then [QuorumCheck, Heartbeat] else if n == 19 then [QuorumCheck] else if n == 21 then [Heartbeat]
-    else if n == 12 || n == 22 then [LeaderSilent] else if -3 <= n <= -1 then [Resend] else []
-  }
-
-  function ServerOf(i: nat, n: int): Server { if i == 0 then Follower(n) else Leader(n) }
-
-  opaque function Line(n: int): Step {
-    Step(ServerOf(Actor(n), if InputOf(n).Started? then n + 1 else n), InputOf(n), ServerOf(Actor(n), n + 1),
-         Three(1 - Actor(n), OutputOf(n), Output([], [], false)), Armed(Like(n)), if 25 <= n <= 26 then [2] else [])
-  }
-
-  // The next line, the time, and the time of the next check.
-  datatype Place = Place(n: int, now: int, check: int)
+  // When the message of a line is due.
+  function DueOf(n: int, now: int): int { Soon(now, 2) + if n == 9 || n == -4 then 50 else 0 }
 
   function EventOf(w: Place): Event {
-    if Like(w.n) == 0 then Reopen(0, 1) else if Like(w.n) == 24 then Tick else Act(Line(w.n), Soon(w.now, 2), false)
+    if w.t == 2 then Reopen(1, 2) else if w.t == 12 then Tick
+    else if w.t > 0 then Act(Turn(w.t, w.n), if 13 <= w.t <= 14 then 52 else Soon(w.now, 2), false)
+    else if Like(w.n) == 0 then Reopen(0, 1) else if Like(w.n) == 24 then Tick
+    else Act(Line(w.n, w.now >= 0), DueOf(w.n - 1, w.now), false)
   }
 
   function Next(w: Place): Place {
-    if Like(w.n) != 24 then Place(w.n + 1, w.now, if Like(w.n) == 19 then w.now + 4000 else w.check)
-    else Place(if w.now + 1 < w.check then w.n - 3 else if w.n == 24 && w.now >= 10000 then 25 else w.n - 5,
+    var m := Like(w.n);
+    if w.t == 12 then Place(w.n, if w.now < 29 then 12 else 13, w.now + 1, w.check)
+    else if w.t > 0 then Place(w.n, if IsLast(w.t) then 0 else w.t + 1, w.now, w.check)
+    else if m != 24 then
+      var turn := if m == 20 then (if w.now < 0 then 1 else 19) else if m == 23 then 20 else if m == 30 then 22 else 0;
+      Place(w.n + 1, turn, w.now, if m == 19 then w.now + 4000 else w.check)
+    else Place(if w.now + 1 < w.check then w.n - 3 else if w.n == 24 && w.check == 23999 then 25 else w.n - 5, 0,
                w.now + 1, w.check)
   }
 
-  opaque function At(k: nat): Place { if k == 0 then Place(-16, -1, 3999) else Next(At(k - 1)) }
+  opaque function At(k: nat): Place { if k == 0 then Place(-16, 0, -1, 3999) else Next(At(k - 1)) }
 
-  // ---- Each line does its duties
-
-  lemma TwoOfThree(s: Server)
-    requires |s.peers| == 3 && s.voters == {0, 1, 2} && s.self <= 1 && s.peers[2] == Stranger
-    ensures forall g: Group :: IsQuorum(s, g) <==> IsIn(s, g, 0) && IsIn(s, g, 1)
-  {
-    reveal IsQuorum();
-    forall g ensures IsQuorum(s, g) <==> IsIn(s, g, 0) && IsIn(s, g, 1) {
-      assert |s.voters| == 3 && !IsIn(s, g, 2) && Count(s, g, 0) <= Count(s, g, 1) <= Count(s, g, 2) == Count(s, g, 3);
-    }
+  ghost predicate IsScripted(r: Run) {
+    r == RunOf(r.events) && forall j: nat {:trigger r.events(j)} :: r.events(j) == EventOf(At(j))
   }
 
-  lemma ServerDuties(n: int)
-    requires IsStep(n)
-    ensures JudgeServer(Line(n)).Allowed?
-  { reveal Line(); TwoOfThree(Line(n).before); TwoOfThree(Line(n).after); }
-
-  lemma LinkDuties(n: int, p: nat)
-    requires IsStep(n) && p < 3
-    ensures JudgeLink(Line(n), p).Allowed? && JudgeBallots(Line(n), p).Allowed? && JudgeEntry(Line(n).after, p).Allowed?
-  { reveal Line(); }
-
-  lemma JoiningDuties(n: int, p: nat)
-    requires IsStep(n) && p < 3
-    ensures JudgeJoining(Line(n), p).Allowed?
-  { reveal Line(); assert Sends(n) ==> Mail(n) in OutputOf(n).sent; }
-
-  lemma EpochDuties(n: int, p: nat)
-    requires IsStep(n) && p < 3
-    ensures JudgeEpochs(Line(n), p).Allowed?
-  { reveal Line(); assert forall m | m in OutputTo(Line(n), p).sent :: m == Mail(n) && Sends(n); }
-
-  lemma CatchUpDuties(n: int, p: nat)
-    requires IsStep(n) && p < 3
-    ensures JudgeCatchUp(Line(n), p).Allowed?
-  { reveal Line(); TwoOfThree(Line(n).after); assert Sends(n) ==> Mail(n) in OutputOf(n).sent; }
-
-  lemma ServingDuties(n: int, p: nat)
-    requires IsStep(n) && p < 3
-    ensures JudgeHeartbeats(Line(n), p).Allowed? && JudgeBroadcast(Line(n), p).Allowed?
-  { reveal Line(); assert Sends(n) ==> Mail(n) in OutputOf(n).sent; }
-
-  lemma PeerDuties(n: int, p: nat)
-    requires IsStep(n) && p < 3
-    ensures JudgePeer(Line(n), p).Allowed?
-  { LinkDuties(n, p); JoiningDuties(n, p); EpochDuties(n, p); CatchUpDuties(n, p); ServingDuties(n, p); }
-
-  lemma Read(n: int)
-    requires IsStep(n)
-    ensures var e, p := Line(n), 1 - Actor(n);
+  lemma ReadLine(n: int, j: bool)
+    requires IsLine(n, j)
+    ensures var e, p := Line(n, j), 1 - Actor(n);
             && e.input == InputOf(n) && e.armed == Armed(Like(n)) && OutputTo(e, p) == OutputOf(n)
             && e.after.self == Actor(n) && PeerOf(e.after, p).linked == !(-3 <= Like(n) <= -1)
+            && OutputTo(e, 2) == (if SendsToAll(n, j) then OutputOf(n) else Nothing)
+            && (Actor(n) == 1 && j ==> PeerOf(e.after, 2).linked && PeerOf(e.after, 2).stage == 6)
+            && StageUnder(e.after, 2) == 0
+            && (Sends(n) ==> forall times: Times ::
+                  Lag(times, e.after, p, Mail(n)) == if n == 9 || n == -4 then times.transfer else 0)
   { reveal Line(); }
 
-  // ---- The state before each line
+  lemma ReadTurn(t: int, n: int)
+    requires IsTurn(t, n)
+    ensures var e, p := Turn(t, n), 3 - Taker(t);
+            && e.input == TurnInput(t) && OutputTo(e, p) == TurnOutput(t) && OutputTo(e, 0) == Nothing
+            && e.after.self == Taker(t) && PeerOf(e.after, p).linked == (t > 1)
+            && (PeerOf(e.after, p).stage == 4 <==> t == 9) && (StageUnder(e.after, p) == 3 ==> t <= 13)
+  { reveal Turn(); }
+
+  // ---- The state before each event
 
   predicate Fits(w: Place) {
-    && -16 <= w.n <= 36 && (w.n < 19 ==> w == Place(w.n, -1, 3999)) && -1 <= w.now && (w.n > 24 ==> w.now > 10000)
+    && -16 <= w.n <= 36 && -1 <= w.now && (w.t == 0 || Precedes(w.t, w.n))
+    && (w.n < 19 || 1 <= w.t < 12 ==> w.now < 0) && (w.now < 0 ==> if w.t == 0 then w.n <= 20 else w.t <= 12)
+    && (w.now < 0 || 1 <= w.t <= 18 ==> w.check == 3999)
+    && (w.t == 12 ==> w.now < 30) && (13 <= w.t <= 18 ==> w.now == 30)
+    && (w.n <= 30 ==> w.check <= 23999 && w.check % 4000 == 3999) && (w.n == 19 ==> w.check < 23999)
+    && (25 <= w.n <= 30 || w.t >= 22 ==> w.now == 23999)
     && (if Near(w.n) == 19 then w.now <= w.check && (w.now < 0 || w.now == w.check) else w.now < w.check)
   }
 
@@ -229,41 +120,97 @@ module FailoverExample {
     case Discovery => w.n <= 17 - 3 * i
     case Synchronization => w.n <= 18 - 3 * i
     case QuorumCheck => i == 1 && time == w.check
-    case _ => a == (if i == 1 then Heartbeat else LeaderSilent) && time >= w.now + (if Near(w.n) > 22 - i then 1 else 0)
+    case _ =>
+      && a == (if i == 1 then Heartbeat else LeaderSilent) && time >= 999
+      && time >= w.now + (if Near(w.n) > 22 - i then 1 else 0)
+  }
+
+  predicate MayRingAtThird(w: Place, a: Alarm, time: int) {
+    match a
+    case Resend => Awaited(w) <= 10
+    case Discovery => Awaited(w) <= 11
+    case Synchronization => time == 23999 && (w.n <= 30 || w.t >= 22)
+    case _ => a.LeaderSilent? && Awaited(w) > 16 && time >= w.now + (if Like(w.n) == 24 && w.t != 20 then 1 else 0)
   }
 
   ghost predicate HostFits(w: Place, i: nat, h: Host) {
-    && i <= 1 && h.server == ServerOf(i, w.n)
-    && |h.disk| == (if 27 <= w.n + i <= 28 then 1 else 0) && (h.disk != [] ==> h.disk[0] == Due(2, w.now + 10))
-    && (w.n <= 2 ==> h.lacks(1 - i) == 20) && (i == 1 && w.n > 11 ==> QuorumCheck in h.alarms)
-    && forall a | a in h.alarms :: MayRing(w, i, a, h.alarms[a])
+    && i <= 2 && h.server == ServerOf(i, w.n, Awaited(w))
+    && |h.disk| == (if (if i == 2 then w.t == 23 else 27 <= w.n + i <= 28) then 1 else 0)
+    && (h.disk != [] ==> h.disk[0] == Due(2, w.now + 10))
+    && (w.now < 0 ==> h.lacks(0) == h.lacks(1) == h.lacks(2) == 20) && (i == 1 && w.n > 11 ==> QuorumCheck in h.alarms)
+    && (i == 2 && Awaited(w) > 8 && (w.n <= 30 || w.t >= 22) ==> Synchronization in h.alarms)
+    && forall a | a in h.alarms :: if i == 2 then MayRingAtThird(w, a, h.alarms[a]) else MayRing(w, i, a, h.alarms[a])
   }
 
+  // The link between the servers 0 and 1.
   predicate LinkFits(w: Place, from: nat, c: Channel) {
     var n, m, due := w.n, Like(w.n), Soon(w.now, 2);
     var last, earlier := Due(Note(n - 1), due), Due(Note(n - 2), due);
     if -2 <= m <= 0 then c.Closed? && c.until == 2 else
-    && c.Open? && c.mail == (if Sends(n - 1) && Actor(n) != from then {Due(Mail(n - 1), due)} else {})
+    && c.Open?
+    && c.mail == (if Sends(n - 1) && Actor(n) != from then {Due(Mail(n - 1), DueOf(n - 1, w.now))} else {})
     && c.notes == if from == 1 then (if m == 2 || m == 6 then [last] else if m == 3 then [earlier] else [])
                   else if m == 3 then [last] else if m == 4 then [earlier, last] else if m == 5 then [earlier] else []
   }
 
-  ghost predicate Holds(r: Run, k: nat) {
-    && Now(r, k) == At(k).now && Fits(At(k))
-    && HostFits(At(k), 0, HostAt(r, k, 0)) && LinkFits(At(k), 0, ChannelAt(r, k, 0, 1))
-    && HostFits(At(k), 1, HostAt(r, k, 1)) && LinkFits(At(k), 1, ChannelAt(r, k, 1, 0))
+  function ThirdMail(w: Place, from: nat): set<Due<Message>> {
+    var t, due := Awaited(w), Soon(w.now, 2);
+    if from == 1 && 10 <= t <= 13 then {Due(Data, 52), Due(NewLeader, 52)}
+    else if from == 1 && t == 14 then {Due(NewLeader, 52)}
+    else if from == 1 && t == 20 then {Due(Ping, due)}
+    else if from == 1 && t == 22 then {Due(Propose(2), due)} + if w.n < 30 then {} else {Due(Commit(2), due)}
+    else if from == 1 && 23 <= t <= 25 then {Due(Commit(2), due)}
+    else if Answers(t - 1) && Taker(t - 1) == from then {Due(Answer(t - 1), due)} else {}
   }
 
-  lemma HostGoesOn(r: Run, w: Place, i: nat, h: Host)
-    requires r == RunOf(r.events) && Fits(w) && HostFits(w, i, h)
-    ensures HostFits(Next(w), i, if IsBy(EventOf(w), i) then NextHost(r.times, w.now, h, Line(w.n)) else h)
+  predicate ThirdLinkFits(w: Place, from: nat, c: Channel) {
+    var t := Awaited(w);
+    if t <= 2 then c.Closed? else
+    && c.Open? && c.mail == ThirdMail(w, from)
+    && c.notes == if from == 2 && 4 <= t <= 5 then [Due(Voteless, 2)]
+                  else if from == 1 && 5 <= t <= 6 then [Due(Leadership, 2)] else []
+  }
+
+  ghost predicate Holds(r: Run, k: nat) {
+    var w := At(k);
+    && Now(r, k) == w.now && Fits(w)
+    && HostFits(w, 0, HostAt(r, k, 0)) && HostFits(w, 1, HostAt(r, k, 1)) && HostFits(w, 2, HostAt(r, k, 2))
+    && LinkFits(w, 0, ChannelAt(r, k, 0, 1)) && LinkFits(w, 1, ChannelAt(r, k, 1, 0))
+    && ThirdLinkFits(w, 1, ChannelAt(r, k, 1, 2)) && ThirdLinkFits(w, 2, ChannelAt(r, k, 2, 1))
+  }
+
+  lemma HostWaits(w: Place, i: nat, h: Host)
+    requires Fits(w) && HostFits(w, i, h) && !IsBy(EventOf(w), i)
+    ensures HostFits(Next(w), i, h)
   {
-    hide NextHost, OutputOf;
-    reveal Line();
-    if !IsBy(EventOf(w), i) { return; }
-    var next := NextHost(r.times, w.now, h, Line(w.n));
-    OfDisk(r, w.now, h, Line(w.n), 1 - i); OfAlarm(r, w.now, h, Line(w.n), QuorumCheck);
-    forall a | a in next.alarms ensures MayRing(Next(w), i, a, next.alarms[a]) { OfAlarm(r, w.now, h, Line(w.n), a); }
+    if w.t == 0 && IsStep(w.n) { ReadLine(w.n, w.now >= 0); } else if IsTurn(w.t, w.n) { ReadTurn(w.t, w.n); }
+  }
+
+  lemma EventMovesOn(w: Place)
+    requires Fits(w) && EventOf(w).Act?
+    ensures var e, i := EventOf(w).step, if w.t == 0 then Actor(w.n) else Taker(w.t);
+      && e.after == ServerOf(i, Next(w).n, Awaited(Next(w))) && e.after.self == i
+      && e.input == (if w.t == 0 then InputOf(w.n) else TurnInput(w.t))
+      && e.armed == (if w.t == 0 then Armed(Like(w.n)) else TurnArmed(w.t))
+      && e.written == if (w.t == 0 && 25 <= w.n <= 26) || w.t == 22 then [2] else []
+  {
+    hide InputOf, TurnInput, OutputOf, TurnOutput, TurnArmed;
+    reveal Line(), Turn();
+  }
+
+  lemma HostActs(r: Run, w: Place, i: nat, h: Host)
+    requires r == RunOf(r.events) && Fits(w) && HostFits(w, i, h) && IsBy(EventOf(w), i)
+    ensures HostFits(Next(w), i, NextHost(r.times, w.now, h, EventOf(w).step))
+  {
+    hide NextHost, ServerOf, Mail, Note, Answer;
+    EventMovesOn(w);
+    var e := EventOf(w).step;
+    var next := NextHost(r.times, w.now, h, e);
+    OfDisk(r, w.now, h, e, 0); OfDisk(r, w.now, h, e, 1); OfDisk(r, w.now, h, e, 2);
+    OfAlarm(r, w.now, h, e, QuorumCheck); OfAlarm(r, w.now, h, e, Synchronization);
+    forall a | a in next.alarms
+      ensures if i == 2 then MayRingAtThird(Next(w), a, next.alarms[a]) else MayRing(Next(w), i, a, next.alarms[a])
+    { OfAlarm(r, w.now, h, e, a); }
   }
 
   lemma OfDisk(r: Run, now: int, h: Host, e: Step, p: nat)
@@ -280,31 +227,60 @@ module FailoverExample {
             && (a in alarms ==> alarms[a] == if a in e.armed then now + LengthOf(r.times, a) else h.alarms[a])
   { hide LengthOf, PeerOf, AllDue, Finished; }
 
-  ghost predicate IsScripted(r: Run) {
-    r == RunOf(r.events) && forall j: nat {:trigger r.events(j)} :: r.events(j) == EventOf(At(j))
-  }
-
   lemma {:induction false} NeverOpens(r: Run, k: nat, i: nat, j: nat)
-    requires IsScripted(r) && i + j != 1
+    requires IsScripted(r) && !IsPair(r, i, j)
     ensures ChannelAt(r, k, i, j).Closed?
   {
     reveal ChannelAt();
     if k > 0 { NeverOpens(r, k - 1, i, j); }
   }
 
-  lemma IsSent(r: Run, now: int, c: Channel, event: Event, from: nat, m: Message)
-    requires r == RunOf(r.events) && from <= 1 && IsBy(event, from) && c.Open? && c.mail == {}
-    requires OutputTo(event.step, 1 - from) == Output([], [m], false) && PeerOf(event.step.after, 1 - from).linked
-    ensures NextChannel(r.times, now, c, event, from, 1 - from).mail == {Due(m, Soon(now, 2))}
-  { assert m in OutputTo(event.step, 1 - from).sent && Lag(r.times, event.step.after, 1 - from, m) == 0; }
+  // What a step of the sender adds to a link.
+  lemma IsSent(times: Times, now: int, c: Channel, event: Event, from: nat, to: nat, mail: set<Due<Message>>)
+    requires IsBy(event, from) && from != to && c.Open? && !OutputTo(event.step, to).closes
+    requires var out, due := OutputTo(event.step, to), Soon(now, times.message);
+      && |out.told| <= 1 && (PeerOf(event.step.after, to).linked || out == Nothing)
+      && mail == if out.sent == [] then {} else
+                 var first, last := out.sent[0], out.sent[|out.sent| - 1];
+                 {Due(first, due + Lag(times, event.step.after, to, first)),
+                  Due(last, due + Lag(times, event.step.after, to, last))}
+    requires |OutputTo(event.step, to).sent| <= 2
+    ensures var told := OutputTo(event.step, to).told;
+      NextChannel(times, now, c, event, from, to)
+      == Open(c.heard, if told == [] then c.notes else c.notes + [Due(told[0], Soon(now, times.message))],
+              c.mail + mail)
+  {
+    hide Lag, PeerOf;
+    var out, due := OutputTo(event.step, to), Soon(now, times.message);
+    assert out.sent != [] ==> out.sent[0] in out.sent && out.sent[|out.sent| - 1] in out.sent;
+    assert (set m | m in out.sent :: Due(m, due + Lag(times, event.step.after, to, m))) == mail;
+    assert c.notes + AllDue(out.told, due) == if out.told == [] then c.notes else c.notes + [Due(out.told[0], due)];
+    assert mail == {} ==> c.mail + mail == c.mail;
+  }
 
   lemma LinkGoesOn(r: Run, w: Place, from: nat, c: Channel)
     requires r == RunOf(r.events) && Fits(w) && from <= 1 && LinkFits(w, from, c)
     ensures LinkFits(Next(w), from, NextChannel(r.times, w.now, c, EventOf(w), from, 1 - from))
   {
-    if IsStep(w.n) { Read(w.n); }
-    if Sends(w.n) && Actor(w.n) == from { IsSent(r, w.now, c, EventOf(w), from, Mail(w.n)); }
-    assert AllDue([Note(w.n)], Soon(w.now, 2)) == [Due(Note(w.n), Soon(w.now, 2))];
+    hide Lag;
+    if w.t == 0 && IsStep(w.n) { ReadLine(w.n, w.now >= 0); } else if IsTurn(w.t, w.n) { ReadTurn(w.t, w.n); }
+    if IsBy(EventOf(w), from) && c.Open? && w.n != -3 {
+      var mail := if w.t == 0 && Sends(w.n) then {Due(Mail(w.n), DueOf(w.n, w.now))} else {};
+      IsSent(r.times, w.now, c, EventOf(w), from, 1 - from, mail);
+    }
+  }
+
+  lemma ThirdLinkGoesOn(r: Run, w: Place, from: nat, c: Channel)
+    requires r == RunOf(r.events) && Fits(w) && 1 <= from <= 2 && ThirdLinkFits(w, from, c)
+    ensures ThirdLinkFits(Next(w), from, NextChannel(r.times, w.now, c, EventOf(w), from, 3 - from))
+  {
+    if w.t == 0 && IsStep(w.n) { ReadLine(w.n, w.now >= 0); } else if IsTurn(w.t, w.n) { ReadTurn(w.t, w.n); }
+    if IsBy(EventOf(w), from) && c.Open? {
+      var due := Soon(w.now, 2);
+      var mail := if w.t == 9 then {Due(Data, 52), Due(NewLeader, 52)} else if Answers(w.t) then {Due(Answer(w.t), due)}
+                  else if w.t == 0 && SendsToAll(w.n, true) then {Due(Mail(w.n), due)} else {};
+      IsSent(r.times, w.now, c, EventOf(w), from, 3 - from, mail);
+    }
   }
 
   lemma Begins(r: Run)
@@ -312,56 +288,86 @@ module FailoverExample {
     ensures Holds(r, 0)
   {
     reveal At(), Now(), HostAt(), ChannelAt();
-    assert Blank(r, 0).peers == Follower(-16).peers && Blank(r, 1).peers == Leader(-16).peers;
+    assert Blank(r, 0).peers == Row(Stranger, Stranger, Stranger);
   }
+
+  lemma PlaceFits(w: Place) requires Fits(w) ensures Fits(Next(w)) {}
 
   lemma {:induction false} Always(r: Run, k: nat)
     requires IsScripted(r)
     ensures Holds(r, k)
   {
-    hide HostFits, LinkFits, NextHost;
+    hide Fits, HostFits, LinkFits, ThirdLinkFits, NextHost, NextChannel;
     if k == 0 { Begins(r); return; }
     Always(r, k - 1);
-    HostGoesOn(r, At(k - 1), 0, HostAt(r, k - 1, 0)); LinkGoesOn(r, At(k - 1), 0, ChannelAt(r, k - 1, 0, 1));
-    HostGoesOn(r, At(k - 1), 1, HostAt(r, k - 1, 1)); LinkGoesOn(r, At(k - 1), 1, ChannelAt(r, k - 1, 1, 0));
-    reveal At(), Now(), HostAt(), ChannelAt();
+    var w := At(k - 1);
+    PlaceFits(w);
+    forall i: nat | i <= 2 ensures HostFits(Next(w), i, HostAt(r, k, i)) {
+      reveal HostAt();
+      var h := HostAt(r, k - 1, i);
+      if IsBy(EventOf(w), i) { HostActs(r, w, i, h); } else { HostWaits(w, i, h); }
+    }
+    LinkGoesOn(r, w, 0, ChannelAt(r, k - 1, 0, 1)); ThirdLinkGoesOn(r, w, 1, ChannelAt(r, k - 1, 1, 2));
+    LinkGoesOn(r, w, 1, ChannelAt(r, k - 1, 1, 0)); ThirdLinkGoesOn(r, w, 2, ChannelAt(r, k - 1, 2, 1));
+    reveal At(), Now(), ChannelAt();
   }
 
-  lemma Duties(r: Run, n: int)
-    requires r == RunOf(r.events) && IsStep(n)
-    ensures DoesItsDuties(Line(n)) && IsShaped(r, Line(n).before, Actor(n)) && IsShaped(r, Line(n).after, Actor(n))
+  lemma AreApart(n: int)
+    requires Like(n) == 0
+    ensures !PeerOf(ServerOf(0, n, 0), 1).linked && !PeerOf(ServerOf(1, n, 0), 0).linked
+  {}
+
+  lemma LineBegins(n: int, j: bool)
+    requires IsLine(n, j)
+    ensures var e, i := Line(n, j), Actor(n);
+      && |e.outputs| == 3 && !e.before.spent
+      && if e.input.Started?
+         then e.before.role.Elects? && e.before.peers == Row(Stranger, Stranger, Stranger) && e.before.writes == 0
+              && !e.before.stalled
+         else e.before == ServerOf(i, n, Before(n, j)) && PeerOf(e.before, 1 - i).linked == !e.input.Connected?
   {
-    hide JudgeServer, JudgePeer;
-    reveal Line(), DoesItsDuties();
-    ServerDuties(n); PeerDuties(n, 0); PeerDuties(n, 1); PeerDuties(n, 2);
+    hide OutputOf, Mail, Note;
+    reveal Line();
   }
 
-  lemma IsAllowed(r: Run, k: nat)
-    requires IsScripted(r) && Holds(r, k)
+  lemma LineIsAllowed(r: Run, k: nat)
+    requires IsScripted(r) && Holds(r, k) && At(k).t == 0
     ensures MayHappen(r, k)
   {
-    hide IsShaped, OutputOf;
-    reveal Line();
-    var i := Actor(At(k).n);
-    assert Blank(r, i).peers == Peers(Stranger, Stranger);
-    forall p: nat | i + p != 1 ensures ChannelAt(r, k, i, p).Closed? { NeverOpens(r, k, i, p); }
-    if IsStep(At(k).n) { Duties(r, At(k).n); }
+    hide IsShaped, OutputOf, MayRingAtThird, ThirdMail, ServerOf, Lag;
+    var n, j := At(k).n, At(k).now >= 0;
+    var i := Actor(n);
+    assert Blank(r, i).peers == Row(Stranger, Stranger, Stranger);
+    forall p: nat | !IsPair(r, i, p) ensures ChannelAt(r, k, i, p).Closed? { NeverOpens(r, k, i, p); }
+    if IsStep(n) { LineDuties(r, n, j); ReadLine(n, j); LineBegins(n, j); } else if Like(n) == 0 { AreApart(n); }
+  }
+
+  lemma TurnIsAllowed(r: Run, k: nat)
+    requires IsScripted(r) && Holds(r, k) && At(k).t != 0
+    ensures MayHappen(r, k)
+  {
+    hide IsShaped, TurnOutput, MayRing, LinkFits, Follower;
+    reveal Turn();
+    assert Blank(r, 2).peers == Row(Stranger, Stranger, Stranger);
+    forall p: nat | !IsPair(r, 2, p) ensures ChannelAt(r, k, 2, p).Closed? { NeverOpens(r, k, 2, p); }
+    if IsTurn(At(k).t, At(k).n) { TurnDuties(r, At(k).t, At(k).n); }
   }
 
   lemma IsInTime(r: Run, k: nat, i: nat, p: nat)
-    requires IsScripted(r) && Holds(r, k) && i <= 1 && p != i
+    requires IsScripted(r) && Holds(r, k) && i <= 2 && p != i
     ensures IsPunctual(r, k, i) && IsLinkPunctual(r, k, i, p)
-  { if p > 1 { NeverOpens(r, k, p, i); } }
+  { if !IsPair(r, p, i) { NeverOpens(r, k, p, i); } }
 
-  lemma ReachesLine(n: int) returns (k: nat)
-    requires n == -4 || n == 25
-    ensures At(k).n == n
+  lemma ComesTo(n: int, t: int) returns (k: nat)
+    requires (n == -4 && t == 0) || (n == 21 && t == 13) || (n == 25 && t == 0)
+    ensures At(k).n == n && At(k).t == t
   {
     k := 0;
-    assert At(0) == Place(-16, -1, 3999) by { reveal At(); }
-    while At(k).n < n
-      invariant At(k).n <= n && Fits(At(k)) && At(k).check <= 14000 && (At(k).n == 19 ==> At(k).now <= 10000)
-      decreases 14000 - At(k).now, 36 - At(k).n
+    assert At(0) == Place(-16, 0, -1, 3999) by { reveal At(); }
+    while At(k).n != n || At(k).t != t
+      invariant At(k).n <= n && Fits(At(k)) && (n == 21 ==> At(k).now < 0 || 12 <= At(k).t <= 13)
+      invariant At(k).n == 25 ==> At(k).t == 0
+      decreases 24000 - At(k).now, 36 - At(k).n, if At(k).t == 0 then 0 else 27 - At(k).t
     {
       assert At(k + 1) == Next(At(k)) by { reveal At(); }
       k := k + 1;
@@ -372,8 +378,11 @@ module FailoverExample {
     ensures At(k).now >= time
   {
     k := 0;
-    assert At(0).n == -16 by { reveal At(); }
-    while At(k).now < time invariant At(k).n <= 36 decreases time - At(k).now, 36 - At(k).n {
+    assert At(0) == Place(-16, 0, -1, 3999) by { reveal At(); }
+    while At(k).now < time
+      invariant At(k).n <= 36 && 0 <= At(k).t <= 26
+      decreases time - At(k).now, 36 - At(k).n, if At(k).t == 0 then 0 else 27 - At(k).t
+    {
       assert At(k + 1) == Next(At(k)) by { reveal At(); }
       k := k + 1;
     }
