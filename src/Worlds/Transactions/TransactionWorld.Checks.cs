@@ -171,9 +171,10 @@ internal sealed partial record TransactionWorld
                 new($"The last committed offset in the log is {logged}.", "", node),
                 new($"Yet the group's coordinator responds with {shown}.", "", node)));
         if (FetchFromDeposed() is { } stale && stale != logged)
-            world = world.Breaks(GroupsReadTheirCommits, () => new("A consumer would process committed input again.",
-                new($"The last committed offset in the log is {logged}.", "", node),
-                new($"Yet the group's deposed coordinator returns {stale} as stable.", "", node)));
+            world = world.Says(node, () => $"returns {stale} from its old term")
+                .Breaks(GroupsReadTheirCommits, () => new("A consumer would process committed input again.",
+                    new($"The last committed offset in the log is {logged}.", "", node),
+                    new($"Yet the group's deposed coordinator returns {stale} as stable.", "", node)));
         if (shown != reloaded)
             world = world.Breaks(ReloadChangesNothing, () => new("A new coordinator would change the group's offset.",
                 new($"The group's coordinator responds with offset {shown}.", "", node),

@@ -32,8 +32,8 @@ public class ProveTests
     }
 
     [Fact]
-    public void A_change_to_the_proof_of_a_partition_makes_the_proof_of_transactions_run_again() =>
-        Assert.Equal(["Transactions", "Partition"], ModelsUnder("Transactions"));
+    public void A_change_to_the_proof_of_a_partition_or_of_compaction_makes_the_proof_of_transactions_run_again() =>
+        Assert.Equal(["Compaction", "Partition", "Transactions"], ModelsUnder("Transactions").Order());
 
     [SolverTheory, Trait("Tier", "Full")]
     [InlineData("HeedReports", 2, "HeedsReports")]
