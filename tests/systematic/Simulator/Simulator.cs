@@ -103,15 +103,19 @@ public class SimulatorTests
     [Fact, Trait("Tier", "Full")]
     public void Calls_that_hang_crawl_fail_or_end_their_process_break_no_promise_and_repeat_exactly()
     {
-        var plan = Plan.Draw(seed: 1, minutes: 1000).First(plan =>
+        var plans = Plan.Draw(seed: 1, minutes: 1000).Where(plan =>
             plan is { Mix: { Focus: FaultFocus.Calls, Shape: ClusterShape.OneEnsembleServer }, HasTwoLogDirs: true });
 
-        var runs = Correct.RunAll([plan, plan]);
-
-        Assert.Empty(runs[^1].Findings);
+        var runs = Correct.RunAll([plans.First(), plans.First()]);
         Assert.Single(runs.DistinctBy(run => (run.Digest, run.Steps)));
-        Assert.All(Enum.GetValues<IoFaultKind>(),
-            mishap => Assert.Contains(Correct.Places, place => runs[0].Covered.Contains(place.With(mishap))));
+        // Which faults hit a call depends on the schedule, so one run may lack a kind.
+        foreach (var next in plans.Skip(1).Take(3).TakeWhile(_ => Missing().Any())) runs.Add(Correct.Run(next));
+
+        Assert.Empty(runs.SelectMany(run => run.Findings));
+        Assert.Empty(Missing());
+
+        IEnumerable<IoFaultKind> Missing() => Enum.GetValues<IoFaultKind>().Where(mishap =>
+            !Correct.Places.Any(place => runs.Exists(run => run.Covered.Contains(place.With(mishap)))));
     }
 
     [Theory]
