@@ -31,13 +31,20 @@ module TransactionsReads {
       NoMarkerBetween(committed, id, at);
       assert Fate(log, at) == Fate(committed, at);
       NoMarkerBetween(log, id, at);
-      forall a | a in r.aborted && a.id == id && a.first <= at
-        ensures var end := MarkerFrom(log, id, a.first);
-                && (end < at ==> a.first <= end && IsMarkerOf(log[end], id))
-                && (end >= at ==> end == MarkerFrom(log, id, at))
-                && (end >= at ==> forall i | a.first <= i < at :: !IsMarkerOf(log[i], id))
-      {
+      if Fate(log, at) == Some(false) {
+        assert IsListed(log, r.aborted, at);
+        var a :| a in r.aborted && a.id == id && a.first <= at
+          && MarkerFrom(log, id, a.first) == MarkerFrom(log, id, at);
         NoMarkerBetween(log, id, a.first);
+        assert Drops(log, r, at);
+      } else if Drops(log, r, at) {
+        var a :| a in r.aborted && a.id == id && a.first <= at
+          && forall i: nat | r.from <= i < at && a.first <= i :: !(IsMarkerOf(log[i], a.id) && IsAbort(log, i));
+        var end := MarkerFrom(log, id, a.first);
+        NoMarkerBetween(log, id, a.first);
+        assert IsAbort(log, end) && end >= r.from && IsMarkerOf(log[end], id);
+        assert end >= at && IsMarkerOf(log[MarkerFrom(log, id, at)], id);
+        assert end == MarkerFrom(log, id, at);
       }
     }
   }
