@@ -103,7 +103,8 @@ internal sealed partial record SimulatedPartition(
     }
 
     /// <summary>Returns what remains to be compared once the entries below an offset have been judged: the producers,
-    /// and the later records with the markers that end them. Offsets and coordinator epochs are left out.</summary>
+    /// and the later records with the markers that end them. Offsets are left out, and so is each coordinator epoch
+    /// that no count of retries belongs to.</summary>
     public SimulatedPartition From(long stable)
     {
         List<LogEntry> kept = [];
@@ -113,7 +114,7 @@ internal sealed partial record SimulatedPartition(
         var lead = State.Lead! with
         {
             EpochStart = kept.Count(entry => entry.Batch.BaseOffset < State.Lead.EpochStart),
-            Producers = State.Lead.Producers is { } producers ? Stripped(producers) : null,
+            Producers = State.Lead.Producers is { } producers ? Stripped(producers, State.Lead.MarkerRetries) : null,
             Verifications = State.Lead.Verifications.Sort((a, b) => a.Token.CompareTo(b.Token)),
         };
         return new(State with { Log = ReplicaLog.Empty, HighWatermark = 0, Lead = lead },
@@ -126,7 +127,7 @@ internal sealed partial record SimulatedPartition(
 
     private static ProducerBatch Stripped(ProducerBatch batch) => batch with { BaseOffset = 0, CoordinatorEpoch = 0 };
 
-    private static Producers Stripped(Producers producers)
+    private static Producers Stripped(Producers producers, ImmutableSortedDictionary<long, int>? retries = null)
     {
         var states = producers.States;
         foreach (var (id, state) in producers.States)
@@ -134,7 +135,7 @@ internal sealed partial record SimulatedPartition(
             {
                 Batches = ImmutableArray.CreateRange(state.Batches, Stripped),
                 TransactionStart = Math.Min(state.TransactionStart, 0),
-                CoordinatorEpoch = 0,
+                CoordinatorEpoch = retries?.ContainsKey(id) == true ? state.CoordinatorEpoch : 0,
                 MarkerOffset = Math.Min(state.MarkerOffset, 0),
             });
         return new(states);

@@ -52,8 +52,11 @@ internal sealed partial record TransactionWorld
                 {
                     Connection = m.Connection,
                 },
-            MessageKind.Add =>
-                new AddRequested(m.Token, id, m.Producer, [new(Topic, m.Partition)], 0) { Connection = m.Connection },
+            MessageKind.Add => new AddRequested(m.Token, id, m.Producer, [new(Topic, m.Partition)], 0)
+            {
+                Connection = m.Connection,
+                Unverified = _setup.HasConnections ? [new(Topic, m.Partition)] : [],
+            },
             MessageKind.End => new EndRequested(m.Token, id, m.Producer, m.Commit, 0)
             {
                 RaisesEpoch = _setup.RaisesEpoch,
