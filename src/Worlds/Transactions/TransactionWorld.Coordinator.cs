@@ -55,7 +55,7 @@ internal sealed partial record TransactionWorld
             MessageKind.Add => new AddRequested(m.Token, id, m.Producer, [new(Topic, m.Partition)], 0)
             {
                 Connection = m.Connection,
-                Unverified = _setup.HasConnections ? [new(Topic, m.Partition)] : [],
+                Unverified = _setup.RaisesEpoch ? [] : [new(Topic, m.Partition)],
             },
             MessageKind.End => new EndRequested(m.Token, id, m.Producer, m.Commit, 0)
             {
