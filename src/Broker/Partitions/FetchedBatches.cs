@@ -53,6 +53,7 @@ public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswer
                 FirstGap = PartitionLog.FirstGapIn(bytes.Span, request.From),
                 Horizon = result.Horizon is { } named ? new(named.Offset, named.Version)
                     : request.Partition.Settings.Compacts ? Horizon.Unknown : default,
+                Lost = result.Lost is { } lost ? new(lost.From, lost.Below) : default,
             };
         return new(request, answer, bytes, fault) { AppendedMs = result.AppendedMs };
     }

@@ -28,11 +28,27 @@ public sealed partial class HostedPartition
     [Rule("REPL-TRUNC-7")]
     internal void TakeIfRoom(EpochEndAnswered answer)
     {
-        if (core.EffectsOf(answer).OfType<SetAside>().FirstOrDefault() is not { From: var from })
-        {
-            Take(answer);
-            return;
-        }
+        if (SetAsideBy(answer) is not { } from) Take(answer);
+        else
+            TakeIfRoom(from, answer,
+                new EpochEndAnswered(answer.LeaderEpoch, answer.Asked, ReplicaError.StorageError, answer.End));
+    }
+
+    /// <summary>Passes on a response of a leader that has lost records. A follower that has copied that gap has none of
+    /// them, and one that copies anew appends nothing of this response.</summary>
+    [Rule("REPL-TRUNC-7")]
+    private void ReceiveFromLossyLeader(FetchAnswered answer, ReadOnlyMemory<byte> batches, long appendedMs)
+    {
+        var own = log.Gaps.Lost;
+        if (own.And(answer.Lost) == own) answer = answer with { Lost = default };
+        if (SetAsideBy(answer) is not { } from) Deliver(new(answer, batches, appendedMs));
+        else TakeIfRoom(from, answer with { Batches = [] }, answer with { Error = ReplicaError.StorageError });
+    }
+
+    private long? SetAsideBy(ReplicaInput answer) => core.EffectsOf(answer).OfType<SetAside>().FirstOrDefault()?.From;
+
+    private void TakeIfRoom(long from, ReplicaInput answer, ReplicaInput error)
+    {
         var aside = Worker.Folder.SetAside;
         OnDisk(log => aside.MissingBytes(log, from), missing =>
         {
@@ -40,8 +56,7 @@ public sealed partial class HostedPartition
                 host.LogError($"{id}: the leader lacks committed records from offset {from} on. This replica follows "
                     + $"it once it can keep a copy of them, so free {missing} more bytes on its disk");
             _lacksRoomToSetAside = missing > 0;
-            Take(missing == 0 ? answer
-                : new EpochEndAnswered(answer.LeaderEpoch, answer.Asked, ReplicaError.StorageError, answer.End));
+            Take(missing == 0 ? answer : error);
         });
     }
 

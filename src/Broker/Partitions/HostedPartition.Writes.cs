@@ -89,16 +89,21 @@ public sealed partial class HostedPartition
     private void RunAppendFetched(AppendFetched e, in Delivery delivery)
     {
         _traffic.ReplicationBytesIn += delivery.Batches.Length;
+        var answer = (FetchAnswered)delivery.Input;
+        var gaps = new GapMarks(IsCompacted: answer.FirstGap < answer.Horizon.Offset,
+            answer.FirstGap < answer.Lost.Below ? answer.Lost : default);
         // The next fetch acknowledges these records.
-        Append(delivery.Batches, e.End - e.From, updatesLedger: true, delivery.AppendedMs);
+        Append(delivery.Batches, e.End - e.From, updatesLedger: true, delivery.AppendedMs, gaps);
     }
 
     [Rule("LOG-LEDGER-1")]
-    private void Append(ReadOnlyMemory<byte> batches, long records, bool updatesLedger, long appendedMs = -1)
+    private void Append(ReadOnlyMemory<byte> batches, long records, bool updatesLedger, long appendedMs = -1,
+        GapMarks gaps = default)
     {
         LoopBudget.Renew();
-        Worker.Run((log, batches, updatesLedger, appendedMs), static append =>
+        Worker.Run((log, batches, updatesLedger, appendedMs, gaps), static append =>
         {
+            append.log.Mark(append.gaps);
             append.log.Append(append.batches.Span);
             append.log.Backdate(append.appendedMs);
             if (append.updatesLedger) append.log.UpdateLedger();

@@ -228,7 +228,8 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     private static void Describe(PartitionLog log, RecordSlice read, FetchPartitionResult result)
     {
         result.AppendedMs = log.ClosedAtMs(read);
-        if (!log.Settings.Compacts && log.DirtyFrom == 0) return;
+        if (log.Gaps.Lost is { IsEmpty: false } lost) result.Lost = new() { From = lost.From, Below = lost.Below };
+        if (!log.Settings.Compacts && !log.Gaps.IsCompacted) return;
         result.Horizon = new() { Offset = log.Horizon.Offset, Version = log.Horizon.Version };
     }
 

@@ -31,7 +31,7 @@ internal static class LogFiles
 
     /// <summary>Returns whether a broker, ours or Kafka's, keeps a file of this name in a partition's folder.</summary>
     public static bool IsOfLog(string name) =>
-        name is LeaderEpochFile.Name or PartitionMetadata.Name
+        name is LeaderEpochFile.Name or PartitionMetadata.Name || GapMarks.IsMark(name)
         || IsLeftOver(name) || SegmentRemoval.IsIntent(name) || OfSegment(name) is (_, AbortedIndex.ChecksumSuffix)
         || (OfSegment(name) is var (_, suffix) && (IsKind(suffix) || (Path.GetExtension(suffix)
             is KafkaLeftovers.SwapSuffix && IsKind(Path.GetFileNameWithoutExtension(suffix)))));

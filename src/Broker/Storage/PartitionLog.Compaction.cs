@@ -97,6 +97,7 @@ public sealed partial class PartitionLog
     {
         if (result.Fault is { } fault && result.Truncations == _truncations) throw fault;
         var (before, isPartial) = (Size, IsPartlyDeleted(result));
+        Mark(new(IsCompacted: true, Lost: default));
         LowerLedger(EndOffset);
         if (result.Truncations == _truncations && !result.Segments.IsEmpty) ForgetRemovedMarkers(result);
         if (result.ForgottenBelow > 0) NoteForgotten(result.ForgottenBelow);

@@ -6,9 +6,25 @@ namespace Reference.Broker.Storage;
 /// <summary>Keeps track of where the log may lack a tombstone, a marker or a producer's last batch.</summary>
 public sealed partial class PartitionLog
 {
+    private GapMarks _storedGaps;
+
     /// <summary>It is only in memory, so it begins at the log's end. Its versions count from the time of opening, and
     /// so differ from those before a restart.</summary>
     internal Horizon Horizon { get; private set; }
+
+    internal GapMarks Gaps { get; private set; }
+
+    /// <summary>Adds to <see cref="Gaps"/>, and waits until all are on disk, also those that the start has found.
+    /// </summary>
+    [Rule("LOG-COMPACT-10")]
+    internal void Mark(GapMarks gaps)
+    {
+        Gaps = Gaps.And(gaps);
+        if (Gaps == _storedGaps) return;
+        Settle();
+        Gaps.Create(_disk, Folder);
+        _storedGaps = Gaps;
+    }
 
     /// <summary>Returns the offset from which on records are missing, between some batches or in one, or else the
     /// largest number.</summary>
@@ -24,6 +40,12 @@ public sealed partial class PartitionLog
             batches = batches[batch.Size..];
         }
         return long.MaxValue;
+    }
+
+    private void ForgetLosses()
+    {
+        if (!_storedGaps.Lost.IsEmpty) GapMarks.DeleteLost(_disk, Folder);
+        (Gaps, _storedGaps) = (Gaps with { Lost = default }, _storedGaps with { Lost = default });
     }
 
     [Rule("REPL-FORGET-1")]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
+using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Storage;
 
@@ -77,12 +78,10 @@ public sealed partial class PartitionLog
             TopicId = PartitionMetadata.Read(disk, folder, log),
             _producerFiles = new(disk, folder, names, log),
         };
-        if (lacksSegments || hasLostData || entry?.End == LogLedger.Unknown)
-            opened.LostBelow = BeforeGaps(segments).LastOrDefault() is { } gap
-                ? segments[segments.IndexOf(gap) + 1].BaseOffset
-                : lacksSegments ? opened.StartOffset : 0;
-        // A follower may have the only copy of what this log has lost.
-        if (opened.LostBelow > 0) opened.Horizon = opened.Horizon with { Offset = 0 };
+        var lost = lacksSegments || hasLostData || entry?.End == LogLedger.Unknown ? GapsAmong(segments) : default;
+        opened.LostBelow = !lost.IsEmpty ? lost.Below : lacksSegments ? opened.StartOffset : 0;
+        opened._storedGaps = GapMarks.In(names);
+        opened.Gaps = opened._storedGaps.And(new(IsCompacted: names.Contains(CompactionProgress.Name), lost));
         opened._highWatermark = Math.Clamp(highWatermark, opened.StartOffset, opened.EndOffset);
         opened.LoadProducers(Math.Min(opened._highWatermark, indexedUpTo));
         // This broker stores an epoch before its first batch, so in its own log a batch that knows better is damaged.
@@ -157,6 +156,10 @@ public sealed partial class PartitionLog
     /// <summary>Returns the segments that end before the next one begins.</summary>
     private static IEnumerable<Segment> BeforeGaps(List<Segment> segments) =>
         segments.SkipLast(1).Where((segment, at) => segment.NextOffset < segments[at + 1].BaseOffset);
+
+    private static LostRange GapsAmong(List<Segment> segments) => BeforeGaps(segments).ToList() is [var first, ..] all
+        ? new(first.NextOffset, segments[segments.IndexOf(all[^1]) + 1].BaseOffset)
+        : default;
 
     /// <summary>Returns whether the log has a gap between two segments where that may be a loss.</summary>
     /// <param name="from">The offset below which a gap is harmless, or null if all are.</param>

@@ -113,8 +113,9 @@ public sealed partial class PartitionLog : IDisposable
     [Rule("LOG-LEDGER-1")]
     public void UpdateLedger()
     {
-        if (!IsIncomplete)
-            Entry?.Set(EndOffset, RecoveryPoint, _segments.Count, _isGapless ??= !BeforeGaps(_segments).Any());
+        if (IsIncomplete) return;
+        Mark(default);      // The next start won't find the loss that this one has.
+        Entry?.Set(EndOffset, RecoveryPoint, _segments.Count, _isGapless ??= !BeforeGaps(_segments).Any());
     }
 
     /// <summary>Call this method before deleting records or segments on purpose. It reduces the log's expected length
@@ -215,6 +216,7 @@ public sealed partial class PartitionLog : IDisposable
         _producerFiles.DropSnapshots(_ => true);
         _disk.FlushFolder(Folder);
         ReplaceAll(offset);
+        ForgetLosses();
         _producerFiles.DeleteAborted(_ => true);
         (StartOffset, RecoveryPoint, _highWatermark, Producers) = (offset, offset, offset, new());
         Epochs.Clear();
@@ -308,6 +310,7 @@ public sealed partial class PartitionLog : IDisposable
     {
         if (original.TopicId != TopicUuid.None) AssignTopicId(original.TopicId);
         RaiseStart(original.StartOffset);
+        Mark(original.Gaps);
         Epochs.HoldCurrent(original.Epochs.Current);
         Epochs.Replace(original.Epochs.Entries);
         Epochs.Store();

@@ -26,8 +26,11 @@ internal sealed partial class OneReplicaWorld
                 epoch == LeaderEpoch.None || Dice.OneIn(8) ? EpochEnd.Undefined : end);
         }
         var start = Math.Max(0, error == ReplicaError.None ? Usually(log.Start, Offset()) : Offset());
-        return new FetchAnswered(Epoch(), Usually(log.End, Offset()), error,
+        var fetched = new FetchAnswered(Epoch(), Usually(log.End, Offset()), error,
             Math.Max(start, Usually(Offset(), log.End + MaxRecords)), start, [.. Batches(log, start)]);
+        return fetched.Batches is [var first, ..] && first.BaseOffset > log.End && Dice.OneIn(2)
+            ? fetched with { FirstGap = log.End, Horizon = Horizon.Unknown, Lost = new(Offset(), Offset()) }
+            : fetched;
     }
 
     /// <summary>Most batches continue the log. Some leave a gap, overlap, or have an impossible epoch.</summary>
@@ -61,6 +64,11 @@ internal sealed partial class OneReplicaWorld
                     : !effects.Any(effect => effect is SetAside));
             _agrees = isUndefined || log.LastEpoch == end.Epoch;
         }
+        else if (input is FetchAnswered { FirstGap: < long.MaxValue, Lost: var lost } gap
+            && effects.Any(effect => effect is TruncateFully) && gap.LogStart < old.End)
+            Require("REPL-TRUNC-7", "a follower that copies anew first sets aside what its leader has lost",
+                Enumerable.Range(0, (int)old.End).Where(at => at >= old.Start && at >= lost.From && at < lost.Below)
+                    .Take(1).Select(at => new SetAside(at)).SequenceEqual(effects.OfType<SetAside>()));
         else if (input is FetchAnswered { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } fetched)
             CheckCopy(fetched, effects.Any(effect => effect is AppendFetched), before);
         else

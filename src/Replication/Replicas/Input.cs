@@ -144,6 +144,9 @@ public sealed partial record FetchAnswered(LeaderEpoch LeaderEpoch, long Offset,
     /// <summary>What the leader's log may have forgotten when these batches were read.</summary>
     internal Horizon Horizon { get; init; }
 
+    /// <summary>What the leader's log has lost, unless this follower's is known to lack the same.</summary>
+    internal LostRange Lost { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => Error == ReplicaError.None
         ? $"FETCHED epoch {LeaderEpoch} from {Offset}: {string.Join(' ', Batches)} hw {HighWatermark} start {LogStart}"

@@ -12,6 +12,16 @@ internal readonly partial record struct Horizon(long Offset, long Version) : IFi
     public static readonly Horizon Unknown = new(long.MaxValue, -1);
 }
 
+/// <summary>The offsets among which a log may have lost committed records.</summary>
+internal readonly partial record struct LostRange(long From, long Below) : IFingerprinted
+{
+    public bool IsEmpty => From >= Below;
+
+    /// <summary>Returns the shortest range that contains both.</summary>
+    public LostRange And(LostRange other) =>
+        other.IsEmpty ? this : IsEmpty ? other : new(Math.Min(From, other.From), Math.Max(Below, other.Below));
+}
+
 /// <summary>The rules that keep replicas alike, although each compacts its own log. A replica that had a value and
 /// missed its tombstone would keep the value for ever, and one that missed a marker would give a transaction's records
 /// the fate of the next transaction.</summary>
@@ -26,7 +36,16 @@ public partial class Replica
     /// <summary>Only committed records are compacted, so a follower that meets a gap is outside the ISR and the ELR,
     /// and no promise rests on its log.</summary>
     [Rule("REPL-FORGET-1")]
-    private Step CopyAnew(ReplicaState s, FetchAnswered i) => ResetLog(s, i.LogStart).Then(FetchNext);
+    private Step CopyAnew(ReplicaState s, FetchAnswered i) =>
+        SpareLost(s, i.Lost).Then(s => ResetLog(s, i.LogStart)).Then(FetchNext);
+
+    /// <summary>The log that is about to go may be the only one with records that its leader has lost.</summary>
+    [Rule("REPL-TRUNC-7")]
+    private static Step SpareLost(ReplicaState s, LostRange lost)
+    {
+        var from = Math.Max(s.Log.Start, lost.From);
+        return new(s, from < Math.Min(s.Log.End, lost.Below) ? [new SetAside(from)] : []);
+    }
 
     /// <summary>Notes under which horizon a copy begins, and when it has reached the leader's present.</summary>
     [Rule("REPL-FORGET-1")]

@@ -171,6 +171,8 @@ public sealed class FetchPartitionResult
     /// <summary>Ours, for a follower of a compacted log.</summary>
     internal LogHorizon? Horizon;
 
+    internal LostOffsets? Lost;
+
     /// <summary>Ours, for a follower: the last append to the closed segment that has the records, or else −1.</summary>
     internal long AppendedMs = -1;
 
@@ -188,6 +190,7 @@ public sealed class FetchPartitionResult
         { Tagged(CurrentLeader.Layout), m => ref m.CurrentLeader, "12+", 1 },
         { Tagged(LogHorizon.Layout), m => ref m.Horizon, "12+", OwnTags.Horizon },
         { Long, m => ref m.AppendedMs, "12+", OwnTags.Appended },
+        { Tagged(LostOffsets.Layout), m => ref m.Lost, "12+", OwnTags.Lost },
     };
 }
 
@@ -196,7 +199,7 @@ public sealed class FetchPartitionResult
 internal static class OwnTags
 {
     public const int First = 7000, Clock = First, Horizon = First + 1, Appended = First + 2, Inherited = First + 3,
-        Retries = First + 4, LeaderEpochs = First + 5, Owed = First + 6;
+        Retries = First + 4, LeaderEpochs = First + 5, Owed = First + 6, Lost = First + 7;
 }
 
 /// <summary>The offset below which compaction may have removed tombstones or markers, and a number that changes
@@ -210,6 +213,19 @@ internal sealed class LogHorizon
     {
         { Long, m => ref m.Offset },
         { Long, m => ref m.Version },
+    };
+}
+
+/// <summary>The offsets among which a leader has lost committed records.</summary>
+internal sealed class LostOffsets
+{
+    public long From;
+    public long Below;
+
+    public static Layout<LostOffsets> Layout { get; } = new()
+    {
+        { Long, m => ref m.From },
+        { Long, m => ref m.Below },
     };
 }
 

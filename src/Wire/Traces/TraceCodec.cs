@@ -100,6 +100,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(19, typeof(TransactionMarker), nameof(TransactionMarker.Fence))]
 [AddedInFormat(19, typeof(AddRequested), nameof(AddRequested.Unverified))]
 [AddedInFormat(19, typeof(VerifyRequested), nameof(VerifyRequested.IsInherited))]
+[AddedInFormat(20, typeof(FetchAnswered), nameof(FetchAnswered.Lost))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

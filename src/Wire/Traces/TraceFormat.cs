@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 19, Oldest = 3;
+    public const int Current = 20, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACEJ"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACEK"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>

@@ -46,11 +46,7 @@ public sealed class ReturningReplicas : IAsyncLifetime
         await Leave();
         await Write("gone", null);
         await FillUntil(() => Others.All(id => !KeysOf(id).Contains("gone")));
-        foreach (var id in othersRestart ? Others : [])
-        {
-            await _all.StopAsync(id, cleanly: true);
-            _all.Start(id);
-        }
+        if (othersRestart) await Restart(Others);
 
         await Return();
 
@@ -113,13 +109,78 @@ public sealed class ReturningReplicas : IAsyncLifetime
         Assert.False(returned.ReadInLoop(T0, _ => returned.Logged.Any(line => line.Contains("aside"))));
     }
 
-    [Theory, InlineData("compact"), InlineData("delete")]
-    public async Task A_replica_keeps_the_only_copy_of_what_its_leader_has_lost(string policy)
+    [Fact, Trait("Rule", "LOG-COMPACT-10")]
+    public async Task A_key_stays_deleted_after_the_policy_changes_to_delete_and_a_copied_log_leads()
+    {
+        await Write("gone", "value");
+        await Leave();
+        await Write("gone", null);
+        await FillUntil(() => Others.All(id => !KeysOf(id).Contains("gone")));
+        await _all.StopAsync(2, cleanly: true);
+        Directory.Delete(_all.FolderOf(2), recursive: true);
+        _all.Adjust = s => s with { LogCleanerEnable = false };
+        _all.Start(2);
+        await _all.SetLeader(T0, leader: 1, ++_epoch, isr: [1], Replicas);
+        await Until(() => _all.StateOf(T0).Isr.Count == 2);
+        _all.TopicOverrides["cleanup.policy"] = "delete";
+        await Restart(Others);
+
+        _all.Start(3);
+        await _all.SetLeader(T0, leader: 2, ++_epoch, Others, Replicas);
+
+        await Until(() => _all.StateOf(T0).Isr.Count == 3);
+        Assert.DoesNotContain("gone", KeysOf(3));
+    }
+
+    [Fact]
+    public async Task A_replica_of_an_uncompacted_topic_keeps_the_only_copy_of_what_its_leader_has_lost()
+    {
+        await LoseSegmentsOfLeader("delete");
+
+        await Return(leader: 1);
+
+        Assert.Contains("key 3", KeysOf(3));
+    }
+
+    [Theory, InlineData(1, false), InlineData(1, true), InlineData(2, false), InlineData(2, true)]
+    [Trait("Rule", "REPL-TRUNC-7"), Trait("Rule", "LOG-COMPACT-10")]
+    public async Task A_replica_that_copies_anew_sets_aside_what_the_others_have_lost(int leader, bool othersRestart)
+    {
+        await LoseSegmentsOfLeader("compact");
+        if (othersRestart) await Restart(Others);
+
+        await Return(leader);
+
+        Assert.Equal(KeysOf(leader), KeysOf(3));
+        Assert.Equal(["key 2", "key 3"], SetAsideBy(3).SelectMany(file => KeysIn(File.ReadAllBytes(file))));
+        Assert.Empty(SetAsideBy(2));
+    }
+
+    [Fact, Trait("Rule", "REPL-TRUNC-7")]
+    public async Task A_replica_that_has_copied_a_loss_sets_nothing_aside_when_it_copies_anew()
+    {
+        await LoseSegmentsOfLeader("compact");
+        await _all.StopAsync(2, cleanly: true);
+        _all.Adjust = s => s with { LogCleanerBackoffMs = 10, MinInsyncReplicas = 1 };
+        await Restart(1);
+        await _all.SetLeader(T0, leader: 1, ++_epoch, isr: [1], Replicas);
+        await Write("key 0", null);
+        await FillUntil(() => !KeysOf(1).Contains("key 0"), compacting: [1]);
+
+        _all.Start(2);
+        await _all.SetLeader(T0, leader: 1, ++_epoch, isr: [1], Replicas);
+
+        await Until(() => _all.StateOf(T0).Isr.Count == 2);
+        Assert.DoesNotContain("key 0", KeysOf(2));
+        Assert.Empty(SetAsideBy(2));
+    }
+
+    /// <summary>Broker 3 leaves with the keys 0 to 3. Broker 1 loses the keys 2 to 5, and broker 2 its disk.</summary>
+    private async Task LoseSegmentsOfLeader(string policy)
     {
         _all.Adjust = s => s with { LogCleanerEnable = false, MinInsyncReplicas = 1 };
-        foreach (var id in Replicas) await _all.StopAsync(id, cleanly: true);
         _all.TopicOverrides["cleanup.policy"] = policy;
-        foreach (var id in Replicas) _all.Start(id);
+        await Restart(Replicas);
         await _all.SetLeader(T0, leader: 1, ++_epoch, Replicas, Replicas);
         for (var n = 0; n < 8; n++)
         {
@@ -128,14 +189,20 @@ public sealed class ReturningReplicas : IAsyncLifetime
         }
         foreach (var id in Others) await _all.StopAsync(id, cleanly: true);
         foreach (var offset in (int[])[2, 4]) File.Delete($"{_all.FolderOf(1)}/t-0/{offset:D20}.log");
-        _all.Start(1);
-        _all.Start(3);
-
+        Directory.Delete(_all.FolderOf(2), recursive: true);
+        foreach (var id in Others) _all.Start(id);
         await _all.SetLeader(T0, leader: 1, ++_epoch, isr: [1], Replicas);
-
         await Until(() => _all.StateOf(T0).Isr.Count == 2);
-        Assert.Contains("key 3", KeysOf(3));
     }
+
+    private async Task Restart(params int[] brokers)
+    {
+        foreach (var id in brokers) await _all.StopAsync(id, cleanly: true);
+        foreach (var id in brokers) _all.Start(id);
+    }
+
+    private IEnumerable<string> SetAsideBy(int broker) =>
+        Directory.GetFiles(_all.FolderOf(broker), "*.set-aside").Order();
 
     private async Task Leave()
     {
@@ -143,21 +210,22 @@ public sealed class ReturningReplicas : IAsyncLifetime
         await _all.SetLeader(T0, leader: 1, ++_epoch, Others, Replicas);
     }
 
-    private async Task Return()
+    private async Task Return(int leader = 1)
     {
         _all.Start(3);
-        await _all.SetLeader(T0, leader: 1, ++_epoch, Others, Replicas);
+        await _all.SetLeader(T0, leader, ++_epoch, Others, Replicas);
         await Until(() => _all.StateOf(T0).Isr.Count == 3);
     }
 
     /// <summary>Closes segments with records of new keys, so that compactions follow.</summary>
-    private async Task FillUntil(Func<bool> holds)
+    private async Task FillUntil(Func<bool> holds, int[]? compacting = null)
     {
         while (!holds())
         {
             Assert.True(_fillers < 100, "compaction hasn't removed it");
             var end = await Write($"filler {_fillers++}", "");
-            await Until(() => Others.All(id => _all.Brokers[id].ReadInLoop(T0, p => p.Log.DirtyFrom) >= end - 1));
+            await Until(() => (compacting ?? Others)
+                .All(id => _all.Brokers[id].ReadInLoop(T0, p => p.Log.DirtyFrom) >= end - 1));
         }
     }
 
@@ -184,10 +252,12 @@ public sealed class ReturningReplicas : IAsyncLifetime
     }
 
     /// <summary>Returns the keys and markers in a broker's log.</summary>
-    private List<string> KeysOf(int broker)
+    private List<string> KeysOf(int broker) =>
+        KeysIn(_all.Brokers[broker].ReadInLoop(T0, p => LogOnDisk.ReadAll(p.Log, p.Log.StartOffset)));
+
+    private static List<string> KeysIn(byte[] bytes)
     {
         List<string> keys = [];
-        var bytes = _all.Brokers[broker].ReadInLoop(T0, p => LogOnDisk.ReadAll(p.Log, p.Log.StartOffset));
         for (var rest = bytes.AsSpan(); !rest.IsEmpty; rest = rest[new RecordBatch(rest).Size..])
         {
             var batch = new RecordBatch(rest);
