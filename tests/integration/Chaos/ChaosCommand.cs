@@ -7,7 +7,7 @@ namespace Reference.Integration.Chaos;
 [Collection(OwnProcesses.Name)]
 public sealed class ChaosCommandTests
 {
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Nothing_acknowledged_is_lost_while_processes_are_killed_and_paused()
     {
         var (exitCode, output) = await RunAsync("--minutes", "0.5", "--seed", "4");
@@ -27,7 +27,7 @@ public sealed class ChaosCommandTests
         Assert.Matches("acknowledged ([0-9]{3,}), read back \\1, lost 0, .* ended by themselves 0", output);
     }
 
-    [Theory, InlineData("--network"), InlineData("--reconfig"), InlineData("--znodes=1"), Trait("Tier", "Full")]
+    [Theory, InlineData("--network"), InlineData("--reconfig"), InlineData("--znodes=1"), Trait("Tier", "Nightly")]
     public async Task Options_that_need_ZooKeeper_clients_are_refused_for_nodes(string option)
     {
         var (exitCode, output) = await RunAsync("--nodes", "apart", option);
@@ -35,7 +35,7 @@ public sealed class ChaosCommandTests
         Assert.Contains("don't go with --nodes", output, StringComparison.Ordinal);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task The_command_reports_a_deliberate_loss_and_a_damaged_trace_and_keeps_all_files()
     {
         var folder = Directory.CreateTempSubdirectory("chaos-").FullName;
@@ -71,7 +71,7 @@ public sealed class ChaosCommandTests
         Assert.Equal(devices, Directory.GetFileSystemEntries("/sys/class/net"));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task The_network_option_names_the_program_that_it_needs_if_that_is_missing()
     {
         var (exitCode, output) = await RunAsync(["--network"], path: "");
@@ -79,7 +79,7 @@ public sealed class ChaosCommandTests
         Assert.Contains("need the program unshare: install the packages", output, StringComparison.Ordinal);
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("--minutes", "x", "--minutes x: must be a number from 0.1 to 1440.")]
     [InlineData("--seed", "-1", "--seed -1: must be a number from 0 to 2147483647.")]
     [InlineData("--acks", "2", "Argument '2' not recognized. Must be one of: 'all' '1'")]

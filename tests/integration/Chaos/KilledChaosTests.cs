@@ -11,7 +11,7 @@ public sealed class KilledChaosTests
 {
     private const PosixSignal SigStop = (PosixSignal)19;
 
-    [InstalledFact(Installed.Linux), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Linux), Trait("Tier", "Nightly")]
     public async Task A_paused_server_ends_when_chaos_is_killed()
     {
         using var folder = new TemporaryFolder();

@@ -10,7 +10,7 @@ namespace Reference.Integration.Chaos;
 [Collection(OwnProcesses.Name)]
 public sealed class ShardsTests
 {
-    [Theory, InlineData("walk zab --seed 3 --runs 450 --steps 60", 4), Trait("Tier", "Full")]
+    [Theory, InlineData("walk zab --seed 3 --runs 450 --steps 60", 4), Trait("Tier", "Nightly")]
     public async Task Several_processes_and_a_merge_give_the_result_of_one_run(string command, int n)
     {
         using var folder = new TemporaryFolder();
@@ -31,7 +31,7 @@ public sealed class ShardsTests
     public Task The_shards_of_a_simulation_give_the_result_of_one_run() =>
         Several_processes_and_a_merge_give_the_result_of_one_run("simulate --seed 3 --minutes 2", 2);
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task The_shards_of_a_soak_add_up()
     {
         using var folder = new TemporaryFolder();
@@ -48,7 +48,7 @@ public sealed class ShardsTests
             int.Parse(Regex.Match(ran.StandardOutput, @"(?m)^walk +([\d,]+)").Groups[1].Value.Replace(",", ""));
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("simulate --shard 1/4 --json unused", "--shard needs --seed")]
     [InlineData("walk zab --shard 1/4", "--shard needs --json")]
     [InlineData("walk zab --shard 5/4 --json unused", "--shard takes I/N")]

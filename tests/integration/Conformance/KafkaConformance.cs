@@ -54,7 +54,7 @@ public sealed class KafkaConformance : IDisposable
         Assert.InRange((int)report["answers"]!, recorded * 9 / 10, recorded);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Conform_shrinks_a_Produce_difference_to_a_case_that_replays_on_another_server()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
@@ -74,7 +74,7 @@ public sealed class KafkaConformance : IDisposable
         static JsonNode Only(JsonNode report) => Assert.Single(report["differences"]!.AsArray())!;
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Conform_lists_wrong_data_first_and_cites_the_spec_rule_behind_our_response()
     {
         var all = Recording.Load(Installed.InRepository("tests/integration/Conformance/kafka-4.3.json.gz"));
@@ -103,7 +103,7 @@ public sealed class KafkaConformance : IDisposable
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Conform_reports_per_theme_how_many_conversations_ran_before_the_time_limit()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });

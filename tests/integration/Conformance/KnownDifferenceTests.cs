@@ -14,7 +14,7 @@ public sealed class KnownDifferenceTests(ITestOutputHelper output)
 {
     private const string Wrong = "wrong";
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_known_difference_from_Kafka_excuses_only_the_exact_predicted_response()
     {
         var recording = Recording.Load(Installed.InRepository("tests/integration/Conformance/kafka-4.3.json.gz"));
@@ -23,7 +23,7 @@ public sealed class KnownDifferenceTests(ITestOutputHelper output)
             recording.Conversations.Keys.Select(number => new Script(recording.Seed, number)));
     }
 
-    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Full")]
+    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Nightly")]
     public async Task A_known_difference_from_ZooKeeper_excuses_only_the_exact_predicted_response()
     {
         await using var apache = await ApacheZooKeeper.StartAsync(null, "maxSessionTimeout=60000", "forceSync=no");

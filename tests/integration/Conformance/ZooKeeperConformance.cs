@@ -30,7 +30,7 @@ public sealed class ZooKeeperConformanceTests
         Assert.Equal("zookeeper", Assert.Single(await session.Client.GetChildrenAsync("/")));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Conform_does_not_mistake_a_broken_sync_or_auth_for_an_unsupported_feature()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 0 });

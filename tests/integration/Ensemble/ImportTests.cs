@@ -27,7 +27,8 @@ public sealed class ImportTests : IDisposable
         }
     }
 
-    [InstalledFact(Installed.ApacheZooKeeper, Installed.Kazoo), Trait("Rule", "COORD-IMPORT-2"), Trait("Tier", "Full")]
+    [InstalledFact(Installed.ApacheZooKeeper, Installed.Kazoo), Trait("Rule", "COORD-IMPORT-2")]
+    [Trait("Tier", "Nightly")]
     public async Task A_new_ensemble_has_the_same_znodes_Stats_ACLs_and_sessions()
     {
         await using var apache = new WrittenByApache();

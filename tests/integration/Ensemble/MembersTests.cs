@@ -37,11 +37,11 @@ public sealed class MembersTests(ITestOutputHelper output)
         Assert.Matches(TwoMembers, answers[2]);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_reconfig_succeeds_while_some_servers_still_run_the_previous_release() =>
         Assert.Matches(TwoMembers, (await RemoveThirdAfterEachUpgrade(ReleasedBuild.LastCommit, upgrades: 1))[0]);
 
-    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-RECONF-11")]
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-RECONF-11")]
     public Task Edited_lines_add_a_voter_during_an_upgrade() => AddFourthLineWithEachUpgrade(ReleasedBuild.LastCommit);
 
     [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-RECONF-11")]

@@ -11,7 +11,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests servers that can't write to their disk. Such a server must stop with exit code 5, and print what the
 /// operator can do.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class DiskTrouble
 {
     private const int DiskExitCode = 5;

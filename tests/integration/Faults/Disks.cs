@@ -10,7 +10,7 @@ using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 namespace Reference.Integration.Faults;
 
 /// <summary>Tests what happens if records disappear from a stopped broker's disk.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Disks : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -10,7 +10,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests servers that run out of file descriptors. A server must keep running, and accept new clients when
 /// descriptors are free again.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class FewDescriptors
 {
     private const int SpareDescriptors = 60;       // descriptors that the server may open after the limit is set

@@ -11,7 +11,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests that a server stops if one bit in its log file is wrong. The error message must name the file and the
 /// offset.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class FlippedBits
 {
     [Fact]

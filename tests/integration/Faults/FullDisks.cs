@@ -12,7 +12,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests that a full or read-only disk affects only its own partitions, and that they recover
 /// afterwards.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class FullDisks
 {
     private static readonly byte[] Value = new byte[100_000];

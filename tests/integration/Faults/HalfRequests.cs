@@ -7,7 +7,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests that incomplete requests can't exhaust a server's memory. The test opens many connections, and sends
 /// only the beginning of a large request on each.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class HalfRequests
 {
     private const string HeapLimit = "DOTNET_GCHeapHardLimit", HalfGigabyte = "0x20000000";

@@ -8,7 +8,7 @@ using Reference.Integration.ZooKeeper.Servers;
 namespace Reference.Integration.Faults;
 
 /// <summary>Tests this repository's broker against a server of Apache ZooKeeper 3.8.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class OnApacheZooKeeper
 {
     [InstalledFact(Installed.ApacheZooKeeper)]

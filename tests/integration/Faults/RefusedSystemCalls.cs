@@ -7,7 +7,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Faults;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full"), Trait("Rule", "LIMIT-CALL-1")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly"), Trait("Rule", "LIMIT-CALL-1")]
 public sealed class RefusedSystemCalls
 {
     private const int Records = 25;     // enough for a segment to reserve space

@@ -13,7 +13,7 @@ using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 namespace Reference.Integration.Faults;
 
 /// <summary>In each test, one message needs longer to cross a link than the timeout for a silent link.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class SlowLinks : IDisposable
 {
     private const int LargeBytes = 1_000_000;

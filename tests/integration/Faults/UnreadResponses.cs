@@ -16,7 +16,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests a server whose clients request a lot of data, but never read the responses. The server must limit its
 /// memory use and continue to serve well-behaved clients.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class UnreadResponses
 {
     private const string Topic = "large";

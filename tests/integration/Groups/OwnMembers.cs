@@ -10,7 +10,7 @@ namespace Reference.Integration.Groups;
 
 /// <summary>Tests consumer groups. Each member is a process that runs this repository's command
 /// <c>consume --group</c>.</summary>
-[Collection(SharedCluster.Name), Trait("Tier", "Full")]
+[Collection(SharedCluster.Name), Trait("Tier", "Nightly")]
 public sealed class OwnMembers(LocalClusterFixture fixture)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);

@@ -15,7 +15,7 @@ namespace Reference.Integration.Logins;
 
 /// <summary>Sends damaged logins and false lengths to a broker process of the test's own, whose heap has 256 MiB. The
 /// process must go on serving, and log neither an exception nor a secret.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Fuzzing : IAsyncLifetime
 {
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";

@@ -11,7 +11,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Nightly")]
     public async Task The_demo_loses_nothing_and_its_traces_replay_in_the_other_build()
     {
         Operator.AssertSuccess(await Run("demo", "--dir", _folder.Path));
@@ -19,7 +19,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
             _folder.At("broker-1/trace.1"), _folder.At("ensemble-1/trace.1")));
     }
 
-    [InstalledFact(Installed.Gcc, Installed.Kcat, Installed.ZkCli), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc, Installed.Kcat, Installed.ZkCli), Trait("Tier", "Nightly")]
     public async Task A_native_cluster_serves_kcat_zkCli_and_metrics_without_dotnet_or_OpenSSL()
     {
         var layout = LocalCluster.OnFreePorts(_folder.Path);
@@ -48,7 +48,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         }
     }
 
-    [InstalledFact(Installed.Gcc, Installed.Kcat), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc, Installed.Kcat), Trait("Tier", "Nightly")]
     public async Task A_native_cluster_is_secured_by_the_OpenSSL_of_the_system() =>
         Assert.Contains("libssl", await Tls.SecuredLocalCluster.ServesAsync(await build.FileAsync(), _folder.Path));
 
@@ -62,25 +62,25 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         Assert.DoesNotMatch(@"\.so\b", mapped);
     }
 
-    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Nightly")]
     public async Task The_explorer_reaches_a_fixpoint()
     {
         Operator.AssertSuccess(await Run("explore", "oracle-1", "--json", _folder.At("result.json")));
         Assert.True((bool)JsonNode.Parse(File.ReadAllText(_folder.At("result.json")))!["fixpoint"]!);
     }
 
-    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Nightly")]
     public async Task Known_bugs_are_found_saved_and_replayed()
     {
         Operator.AssertSuccess(await Run("zoo", "A1", "D1", "E1", "--folder", _folder.Path));
         Assert.Contains("the run still breaks", (await Run("replay", _folder.At("A1.json"))).StandardOutput);
     }
 
-    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Nightly")]
     public async Task A_command_that_needs_a_compiler_says_how_to_run_it() =>
         Assert.Contains("dotnet run", (await Run("break", "ZAB-SYNC-9", "--naive")).StandardError);
 
-    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Nightly")]
     public async Task A_saved_run_that_needs_a_compiler_says_how_to_replay_it()
     {
         File.WriteAllText(_folder.At("saved.json"), """{ "command": "storage", "seed": 1 }""");

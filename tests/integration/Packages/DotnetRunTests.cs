@@ -4,7 +4,7 @@ using Reference.Integration.Hosting;
 namespace Reference.Integration.Packages;
 
 /// <summary>Tests <c>eng/Run.targets</c> on a small program that stands in for ours.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class DotnetRunTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using Reference.Integration.Operating;
 namespace Reference.Integration.Packages;
 
 /// <summary>Uses the packages as a stranger does, with the examples of the manual.</summary>
-[Collection(NativeBuild.Name), Trait("Tier", "Full")]
+[Collection(NativeBuild.Name), Trait("Tier", "Nightly")]
 public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     [Fact]

@@ -9,7 +9,7 @@ using Reference.Integration.Operating;
 
 namespace Reference.Integration.Release;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class CommandLineTests
 {
     [Fact]

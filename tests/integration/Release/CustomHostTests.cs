@@ -12,7 +12,7 @@ public sealed class CustomHostTests
     [Theory, MemberData(nameof(Hosts))]
     public void User_code_that_drives_the_state_machines_runs_on_this_build(Type host) => Assert.Null(FailureOf(host));
 
-    [Theory, MemberData(nameof(Hosts)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Hosts)), Trait("Tier", "Nightly")]
     public async Task User_code_that_drives_the_state_machines_runs_on_the_last_release(Type host)
     {
         var release = new ReleasedLibraries((await ReleasedBuild.Last).Folder);

@@ -3,7 +3,7 @@ using Reference.Integration.Operating;
 
 namespace Reference.Integration.Release;
 
-[Collection(NativeBuild.Name), Trait("Tier", "Full")]
+[Collection(NativeBuild.Name), Trait("Tier", "Nightly")]
 public sealed class ForwardingTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Release;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class PublicApiTests
 {
     /// <summary>The compiler loads these assemblies, and no program can use them.</summary>

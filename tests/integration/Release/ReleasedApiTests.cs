@@ -1,6 +1,6 @@
 namespace Reference.Integration.Release;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class ReleasedApiTests
 {
     [Theory]

@@ -70,7 +70,7 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
         File.Delete(source.At("global.json"));
         foreach (var project in projects)
             await Checkout.Run("dotnet", "build", source.At($"src/{project}"), "-c", "Release",
-                "-o", folder + ".partial", "-p:BuildPage=false", "-p:NuGetAudit=false",
+                "-o", folder + ".partial", "-p:BuildPage=false", "-p:NuGetAudit=false", "-p:RunAnalyzers=false",
                 "-p:DebugType=none", "-p:GenerateDocumentationFile=false",
                 "-p:RollForward=Major", "-p:TreatWarningsAsErrors=false");
         Directory.Move(folder + ".partial", folder);

@@ -21,7 +21,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     /// the brokers under an old ensemble, and the leaders first. Groups of both protocols read throughout, if the
     /// release has both. Otherwise the operator then switches the features on, and the brokers restart again.</summary>
     [Theory, InlineData("ensemble first, leaders last"), InlineData("brokers first, leaders first")]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public Task A_cluster_of_the_last_release_upgrades_one_process_at_a_time_and_no_write_fails(string order) =>
         Upgrade(ReleasedBuild.LastCommit, order);
 
@@ -29,7 +29,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     public Task A_cluster_of_the_oldest_release_that_can_upgrade_without_a_stop_does() =>
         Upgrade(ReleasedBuild.FormatTwo, "ensemble first, leaders last");
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public Task Combined_nodes_of_the_last_release_upgrade_one_at_a_time_and_no_write_fails() =>
         Upgrade(ReleasedBuild.LastCommit, "leaders last", NodeLayout.Combined);
 

@@ -6,7 +6,7 @@ using Reference.Integration.Operating;
 
 namespace Reference.Integration.Release;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class RouteTests
 {
     [Fact]

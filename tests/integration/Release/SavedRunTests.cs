@@ -9,13 +9,12 @@ namespace Reference.Integration.Release;
 
 /// <summary>What a release has recorded must open. A protocol may have changed since, and then the replay must say at
 /// which step.</summary>
-[Trait("Tier", "Full")]
 public sealed class SavedRunTests
 {
     public static TheoryData<string> Releases =>
         [.. Recording.Releases.Except([Recording.NameOf(ReleasedBuild.FormatOne)])];
 
-    [Theory, MemberData(nameof(Releases))]
+    [Theory, MemberData(nameof(Releases)), Trait("Tier", "Full")]
     public async Task The_traces_of_a_release_replay_or_name_the_step_that_differs(string release)
     {
         using var recording = await Recording.UnpackAsync(release);
@@ -32,7 +31,7 @@ public sealed class SavedRunTests
         });
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Replay_goes_on_with_the_replicas_of_a_broker_whose_controller_differs()
     {
         using var recording = await Recording.UnpackAsync("46a86ea7");
@@ -44,7 +43,7 @@ public sealed class SavedRunTests
         Assert.Contains(report.Cores, core => core is ("replica", _, > 0));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Replay_names_the_state_machines_of_which_it_compares_only_the_types_of_effects()
     {
         using var recording = await Recording.UnpackAsync("46a86ea7");
@@ -56,7 +55,7 @@ public sealed class SavedRunTests
         Assert.Contains(lines, line => line.EndsWith("types of effects were compared for: broadcast, service"));
     }
 
-    [Theory, MemberData(nameof(Releases))]
+    [Theory, MemberData(nameof(Releases)), Trait("Tier", "Nightly")]
     public async Task The_saved_runs_of_a_release_replay_or_name_the_step_that_differs(string release)
     {
         using var recording = await Recording.UnpackAsync(release);
@@ -72,7 +71,7 @@ public sealed class SavedRunTests
             $"{Regex.Escape(file)}: the run (still breaks|.* differs at step)", replayed.StandardOutput));
     }
 
-    [Theory, MemberData(nameof(Releases))]
+    [Theory, MemberData(nameof(Releases)), Trait("Tier", "Nightly")]
     public async Task The_page_addresses_of_a_release_open(string release)
     {
         using var recording = await Recording.UnpackAsync(release);
@@ -86,7 +85,7 @@ public sealed class SavedRunTests
     }
 
     /// <summary>Each page of <c>spec/</c> has an address on the web page, and each rule an anchor.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task The_pages_and_rules_of_the_released_specification_still_exist()
     {
         var commit = ReleasedBuild.LastCommit;

@@ -3,17 +3,17 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Release;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name)]
 public sealed class StoredDataTests
 {
     public static IEnumerable<object[]> Recordings =>
         Recording.Releases.SelectMany(Recording.EndsOf, object[] (release, end) => [release, end]);
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_last_release_is_recorded() =>
         Assert.Contains(Recording.NameOf(ReleasedBuild.LastCommit), Recording.Releases);
 
-    [Theory, MemberData(nameof(Recordings))]
+    [Theory, MemberData(nameof(Recordings)), Trait("Tier", "Full")]
     public async Task The_data_of_a_release_opens_whole(string release, string end)
     {
         using var recording = await Recording.UnpackAsync(release);
@@ -38,7 +38,7 @@ public sealed class StoredDataTests
     }
 
     /// <summary>A format that changes needs a new version, by which older servers refuse it.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task The_release_opens_what_this_build_writes()
     {
         var release = await ReleasedBuild.Last;

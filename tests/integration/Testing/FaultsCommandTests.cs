@@ -9,7 +9,7 @@ using Reference.Integration.Clients;
 namespace Reference.Integration.Testing;
 
 /// <summary>Runs the command <c>faults</c> as a user would.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class FaultsCommandTests : IDisposable
 {
     private static readonly string Example = Installed.InRepository("examples/Faults/counter.py");

@@ -31,7 +31,7 @@ public class EnsembleReductionTests
         Assert.Equal(whole.States, reduced.States);
     }
 
-    [Theory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
+    [Theory, InlineData(false), InlineData(true), Trait("Tier", "Nightly")]
     public void Skipping_orders_keeps_each_state_of_a_server_and_each_history(bool broadcasts)
     {
         var setup = broadcasts ? EnsembleWorlds.WithObserver(EnsembleWorlds.Full(rounds: 1))

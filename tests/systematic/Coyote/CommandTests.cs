@@ -9,7 +9,7 @@ public sealed class CommandTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Another_process_replays_a_saved_schedule()
     {
         var found = await Run(1, "coyote heartbeat --bug LeaderWithoutAQuorum --strategy delay");
@@ -21,7 +21,7 @@ public sealed class CommandTests : IDisposable
         Assert.Contains("[ensemble]", replayed);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Merged_shards_give_the_result_of_one_run()
     {
         const string Search = "coyote hosts-disk --iterations 50 --seed 3";

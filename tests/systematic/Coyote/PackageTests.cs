@@ -5,7 +5,7 @@ namespace Reference.Systematic.Coyote;
 /// <summary>The verdicts that the packed package gives.</summary>
 public sealed class PackageTests : CoyotePackageTestBase
 {
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public Task A_new_test_project_gets_the_right_verdicts_and_replays_a_failure() => RunCases(runtimeAsync: false);
 
     [Fact, Trait("Tier", "Nightly")]

@@ -16,7 +16,7 @@ public class ClusterScenarioTests(ITestOutputHelper output)
     private static readonly Lazy<ScheduleSearch> Shared =
         new(() => new([.. PlantedBug.All, .. PlantedBug.OfStorage, .. PlantedBug.OfDeadlines]));
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("failover", "D1", "delay", "CTRL-INV-13", "REPL-INV-10")]
     [InlineData("failover", "E2", "pct", "CTRL-INV-13", "HOST-HEAL", "REPL-INV-10")]
     [InlineData("failover", "D12", "pct", "HOST-LOST", "REPL-INV-11")]

@@ -28,7 +28,7 @@ public sealed class LabTests
         Assert.All(grade.Checks, check => Assert.True(check.IsExhaustive || check.Runs > 0));
     });
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("vote", "unsafe", "A1 A3 A4 A5 B10 two"), InlineData("vote", "stuck", "all ties")]
     [InlineData("commit", "unsafe", "C1 C3 C4 C17 two connected"), InlineData("commit", "stuck", "all slowest four")]
     [InlineData("sync", "unsafe", "A9 B1 B2 B3 B4 B5 B12 C2 half counter")]

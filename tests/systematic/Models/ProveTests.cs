@@ -35,7 +35,7 @@ public class ProveTests
     public void A_change_to_the_proof_of_a_partition_or_of_compaction_makes_the_proof_of_transactions_run_again() =>
         Assert.Equal(["Compaction", "Partition", "Transactions"], ModelsUnder("Transactions").Order());
 
-    [SolverTheory, Trait("Tier", "Full")]
+    [SolverTheory, Trait("Tier", "Nightly")]
     [InlineData("HeedReports", 2, "HeedsReports")]
     [InlineData("HeedsReports", 0, "without HeedsReports (CTRL-REBOOT-1), ControllerKeepsInv fails at Admission.")]
     public async Task Prove_names_the_lemma_that_fails_without_a_condition_and_rejects_a_typo(

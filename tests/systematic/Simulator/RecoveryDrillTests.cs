@@ -41,7 +41,7 @@ public class RecoveryDrillTests
         Assert.Empty(run.Findings);
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("reused-producer-id", "RestoreMetadata", "lacks the record")]
     [InlineData("unreported-log", "RestoreHotBackup", "has leader -1")]
     [InlineData("trusted-backup", "RestoreMetadata", "lacks the")]

@@ -232,7 +232,7 @@ public class SimulatorTests
         Assert.Empty(new[] { "ZAB-OBS-2", "COORD-RO-2", "COORD-RO-3", "COORD-RO-4" }.Except(run.Covered));
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("C3", "ZAB-INV-8"), InlineData("C11", "COORD-INV-15"), InlineData("D10", "REPL-INV-15")]
     [InlineData("D16", "careless-0 took sequence number"), InlineData("E7", "a Heartbeat succeeded")]
     [InlineData("E14", "an invented controller epoch"), InlineData("D6", "CTRL-INV-13")]

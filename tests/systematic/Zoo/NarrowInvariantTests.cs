@@ -15,7 +15,7 @@ public class NarrowInvariantTests
 
     [Theory, MemberData(nameof(Ids))]
     [Trait("Rule", "ZAB-LIVE-3"), Trait("Rule", "REPL-LIVE-3"), Trait("Rule", "CTRL-LIVE-8")]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void The_checks_find_a_bug_without_any_bug_specific_invariant(string id)
     {
         var bug = ZooBugs.Find(id)!.DetectedByHarm();

@@ -44,7 +44,7 @@ public class ZooTests
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void The_checks_report_no_equivalent_mutant()
     {
         foreach (var control in ZooBugs.HarmlessChanges.Concat(ModelledBugs.Among(ZooBugs.HarmlessChanges)))

@@ -10,7 +10,7 @@ using Reference.Integration.Hosting;
 namespace Reference.Integration.ZooKeeper.Client;
 
 /// <summary>Tests that a client keeps its session even if all threads of the thread pool are blocked.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class BusyProcess
 {
     private const int SessionTimeoutMs = 1800, PingMs = SessionTimeoutMs / 3, SilenceMs = 2 * PingMs;

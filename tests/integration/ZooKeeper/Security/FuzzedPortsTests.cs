@@ -14,7 +14,7 @@ namespace Reference.Integration.ZooKeeper.Security;
 
 /// <summary>Sends damaged forms of everything that comes before a login to a server process with little
 /// memory.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class FuzzedPortsTests : IDisposable
 {
     private const int Seed = 1, Rounds = 4000;
