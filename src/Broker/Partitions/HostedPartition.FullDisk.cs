@@ -23,42 +23,32 @@ public sealed partial class HostedPartition
         Take(new SettingsChanged(State.Settings));
     });
 
-    /// <summary>Passes on the leader's end of an epoch. If that would set aside more than fits on the disk, the replica
+    internal void TakeIfRoom(EpochEndAnswered answer) => DeliverIfRoom(new(answer));
+
+    /// <summary>Passes on a response of the leader. If that would set aside more than fits on the disk, the replica
     /// gets an error instead, so it keeps its log and asks again.</summary>
     [Rule("REPL-TRUNC-7")]
-    internal void TakeIfRoom(EpochEndAnswered answer)
+    private void DeliverIfRoom(Delivery delivery)
     {
-        if (SetAsideBy(answer) is not { } from) Take(answer);
+        if (IsParked) WhenReady(() => DeliverIfRoom(delivery));
+        else if (core.EffectsOf(delivery.Input).OfType<SetAside>().FirstOrDefault() is not { } e) Deliver(delivery);
         else
-            TakeIfRoom(from, answer,
-                new EpochEndAnswered(answer.LeaderEpoch, answer.Asked, ReplicaError.StorageError, answer.End));
-    }
-
-    /// <summary>Passes on a response of a leader that has lost records. A follower that has copied that gap has none of
-    /// them, and one that copies anew appends nothing of this response.</summary>
-    [Rule("REPL-TRUNC-7")]
-    private void ReceiveFromLossyLeader(FetchAnswered answer, ReadOnlyMemory<byte> batches, long appendedMs)
-    {
-        var own = log.Gaps.Lost;
-        if (own.And(answer.Lost) == own) answer = answer with { Lost = default };
-        if (SetAsideBy(answer) is not { } from) Deliver(new(answer, batches, appendedMs));
-        else TakeIfRoom(from, answer with { Batches = [] }, answer with { Error = ReplicaError.StorageError });
-    }
-
-    private long? SetAsideBy(ReplicaInput answer) => core.EffectsOf(answer).OfType<SetAside>().FirstOrDefault()?.From;
-
-    private void TakeIfRoom(long from, ReplicaInput answer, ReplicaInput error)
-    {
-        var aside = Worker.Folder.SetAside;
-        OnDisk(log => aside.MissingBytes(log, from), missing =>
         {
-            if (missing > 0 && !_lacksRoomToSetAside)
-                host.LogError($"{id}: the leader lacks committed records from offset {from} on. This replica follows "
-                    + $"it once it can keep a copy of them, so free {missing} more bytes on its disk");
-            _lacksRoomToSetAside = missing > 0;
-            Take(missing == 0 ? answer : error);
-        });
+            var aside = Worker.Folder.SetAside;
+            OnDisk(log => aside.MissingBytes(log, e), missing =>
+            {
+                if (missing > 0 && !_lacksRoomToSetAside)
+                    host.LogError($"{id}: the leader lacks committed records from offset {e.From} on. This replica "
+                        + $"follows it once it can keep a copy of them, so free {missing} more bytes on its disk");
+                _lacksRoomToSetAside = missing > 0;
+                Deliver(missing == 0 ? delivery : new(AsStorageError(delivery.Input)));
+            });
+        }
     }
+
+    private static ReplicaInput AsStorageError(ReplicaInput response) => response is FetchAnswered fetched
+        ? fetched with { Error = ReplicaError.StorageError }
+        : (EpochEndAnswered)response with { Error = ReplicaError.StorageError };
 
     private void HoldFetch()
     {

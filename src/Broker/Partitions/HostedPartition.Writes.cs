@@ -124,9 +124,12 @@ public sealed partial class HostedPartition
     private void RunSetAside(SetAside e)
     {
         var aside = Worker.Folder.SetAside;
-        InBackground(log => aside.Add(id, log, e.From), files => host.LogError(
-            $"{id}: the leader lacks committed records from offset {e.From} on, so this replica cuts them. "
-            + $"They stay in {string.Join(", ", files)}, which dump-log reads"));
+        InBackground(log => aside.Add(id, log, e), files =>
+        {
+            if (files.Count > 0)
+                host.LogError($"{id}: the leader lacks committed records from offset {e.From} on, so this replica "
+                    + $"cuts them. They stay in {string.Join(", ", files)}, which dump-log reads");
+        });
     }
 
     private void RunTruncate(Truncate e)

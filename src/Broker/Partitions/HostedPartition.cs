@@ -133,8 +133,8 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     public void Receive(FetchAnswered answer, ReadOnlyMemory<byte> batches, long appendedMs = -1)
     {
         if (answer.Error == ReplicaError.None) _leadersHighWatermark = answer.HighWatermark;
-        if (answer.Lost.IsEmpty) Deliver(new(answer, batches, appendedMs));
-        else ReceiveFromLossyLeader(answer, batches, appendedMs);
+        if (answer.Lost.IsEmpty || answer.FirstGap == long.MaxValue) Deliver(new(answer, batches, appendedMs));
+        else DeliverIfRoom(new(answer, batches, appendedMs));
         if (WaitingFetches.Count > 0) host.MarkChanged(this);
     }
 

@@ -21,7 +21,7 @@ public sealed partial class PartitionLog
     {
         Gaps = Gaps.And(gaps);
         if (Gaps == _storedGaps) return;
-        Settle();
+        if (!HasFolder) Settle();
         Gaps.Create(_disk, Folder);
         _storedGaps = Gaps;
     }

@@ -189,6 +189,7 @@ public sealed partial class PartitionLog : IDisposable
                 Active.Truncate(kept);
             }
             Active.Log.Flush();
+            if (offset <= Gaps.Lost.From) ForgetLosses();
             (RecoveryPoint, StartOffset, _highWatermark) =
                 (Math.Min(RecoveryPoint, end), Math.Min(StartOffset, end), Math.Min(_highWatermark, end));
             if (Producers.LastOffset >= EndOffset) LoadProducers(_highWatermark);
@@ -245,6 +246,7 @@ public sealed partial class PartitionLog : IDisposable
             segment.Delete();
             _segments.RemoveAt(0);
         });
+        if (_segments[0].BaseOffset >= Gaps.Lost.Below) ForgetLosses();
         _producerFiles.DropSnapshots(other => other < _segments[0].BaseOffset);
         _producerFiles.DeleteAborted(other => other < _segments[0].BaseOffset);
         // The start is stored later, so a crash can bring back the rest of the first segment, which needs its epochs.

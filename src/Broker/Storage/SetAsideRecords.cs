@@ -1,6 +1,7 @@
 using System.Globalization;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Storage;
 
@@ -30,17 +31,17 @@ internal sealed class SetAsideRecords(IDisk disk)
 
     /// <summary>Returns how many more bytes must be free before <see cref="Add"/>. The other logs keep some room.
     /// </summary>
-    public long MissingBytes(PartitionLog log, long from)
+    public long MissingBytes(PartitionLog log, SetAside range)
     {
         if (WatchedDisk.Beneath(FilePool.Beneath(disk)).Space is not var (total, usable)) return 0;
-        var copied = SegmentsFrom(log, from).Sum(segment => (long)segment.Size - StartIn(segment, from));
-        return Math.Max(0, copied + DiskReserve.SizeOn(total) - usable);
+        var copied = PiecesOf(log, range).Sum(piece => (long)piece.End - piece.Start);
+        return copied == 0 ? 0 : Math.Max(0, copied + DiskReserve.SizeOn(total) - usable);
     }
 
-    /// <summary>Copies a log's records from an offset on, and returns the paths once the files are on disk.</summary>
-    public List<string> Add(PartitionId partition, PartitionLog log, long from)
+    /// <summary>Copies a range of a log's records, and returns the paths once the files are on disk.</summary>
+    public List<string> Add(PartitionId partition, PartitionLog log, SetAside range)
     {
-        List<string> names = [.. SegmentsFrom(log, from).Select(segment => Copy(partition, segment, from))];
+        List<string> names = [.. PiecesOf(log, range).Select(piece => Copy(partition, piece, range.From))];
         disk.FlushFolder("");
         ImmutableInterlocked.Update(ref _names, all => all.AddRange(names));
         return names.ConvertAll(name => LogFiles.Shown(disk, name));
@@ -54,33 +55,37 @@ internal sealed class SetAsideRecords(IDisk disk)
         return [.. names[Suffix]];
     }
 
-    private static IEnumerable<Segment> SegmentsFrom(PartitionLog log, long from) =>
-        log.Segments.Where(segment => segment.NextOffset > from && segment.Size > 0);
+    private static IEnumerable<Piece> PiecesOf(PartitionLog log, SetAside range) => log.Segments
+        .Select(segment => new Piece(segment, PositionIn(segment, range.From), PositionIn(segment, range.Below)))
+        .Where(piece => piece.Start < piece.End);
 
-    private static int StartIn(Segment segment, long from) =>
-        from > segment.BaseOffset ? segment.Find(from).Position : 0;
+    private static int PositionIn(Segment segment, long offset) =>
+        offset >= segment.NextOffset ? segment.Size : offset > segment.BaseOffset ? segment.Find(offset).Position : 0;
 
-    private string Copy(PartitionId partition, Segment segment, long from)
+    private string Copy(PartitionId partition, Piece piece, long from)
     {
-        var first = Math.Max(from, segment.BaseOffset);
+        var first = Math.Max(from, piece.Segment.BaseOffset);
         var name = LogFiles.NameAside(partition, $".{first.ToString(CultureInfo.InvariantCulture)}{Suffix}");
         var unfinished = Path.ChangeExtension(name, Unfinished);
-        Write(unfinished, segment, StartIn(segment, from));
+        Write(unfinished, piece);
         disk.Rename(unfinished, name);
         return name;
     }
 
-    private void Write(string name, Segment segment, int start)
+    private void Write(string name, Piece piece)
     {
-        var buffer = new byte[Math.Min(CopyBytes, segment.Size)];
+        var (segment, start, end) = piece;
+        var buffer = new byte[Math.Min(CopyBytes, end - start)];
         using var file = disk.Open(name, create: true);
-        for (long at = start; at < segment.Size; at += buffer.Length)
+        for (long at = start; at < end; at += buffer.Length)
         {
-            var piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, segment.Size - at));
-            if (segment.Log.Read(at, piece) < piece.Length)
+            var bytes = buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - at));
+            if (segment.Log.Read(at, bytes) < bytes.Length)
                 throw SegmentRecovery.Corrupt(segment, at, SegmentRecovery.Shortened);
-            file.Write(at - start, piece);
+            file.Write(at - start, bytes);
         }
         file.Flush();
     }
+
+    private readonly record struct Piece(Segment Segment, int Start, int End);
 }

@@ -67,8 +67,9 @@ internal sealed partial class OneReplicaWorld
         else if (input is FetchAnswered { FirstGap: < long.MaxValue, Lost: var lost } gap
             && effects.Any(effect => effect is TruncateFully) && gap.LogStart < old.End)
             Require("REPL-TRUNC-7", "a follower that copies anew first sets aside what its leader has lost",
-                Enumerable.Range(0, (int)old.End).Where(at => at >= old.Start && at >= lost.From && at < lost.Below)
-                    .Take(1).Select(at => new SetAside(at)).SequenceEqual(effects.OfType<SetAside>()));
+                Enumerable.Range(0, (int)old.End).Where(at => at >= old.Start).All(at =>
+                    (at >= gap.LogStart && at >= lost.From && at < lost.Below)
+                    == (effects[0] is SetAside aside && at >= aside.From && at < aside.Below)));
         else if (input is FetchAnswered { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } fetched)
             CheckCopy(fetched, effects.Any(effect => effect is AppendFetched), before);
         else

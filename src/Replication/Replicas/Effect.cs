@@ -39,8 +39,12 @@ public sealed partial record WriteEpoch(LeaderEpoch Epoch, long StartOffset) : R
 /// <remarks>The files must be on disk before the next effect begins.</remarks>
 public sealed partial record SetAside(long From) : ReplicaEffect
 {
+    /// <summary>The offset before which the copy ends. If the log has no record in that range, no file is made.
+    /// </summary>
+    public long Below { get; init; } = long.MaxValue;
+
     /// <inheritdoc/>
-    public override string ToString() => $"set aside from {From}";
+    public override string ToString() => $"set aside from {From}" + (Below < long.MaxValue ? $" below {Below}" : "");
 }
 
 /// <summary>The follower truncates its log to the offset <paramref name="End"/>. Leader epochs that start at this

@@ -144,7 +144,7 @@ public sealed partial record FetchAnswered(LeaderEpoch LeaderEpoch, long Offset,
     /// <summary>What the leader's log may have forgotten when these batches were read.</summary>
     internal Horizon Horizon { get; init; }
 
-    /// <summary>What the leader's log has lost, unless this follower's is known to lack the same.</summary>
+    /// <summary>What the leader's log has lost with a segment.</summary>
     internal LostRange Lost { get; init; }
 
     /// <inheritdoc/>

@@ -37,14 +37,14 @@ public partial class Replica
     /// and no promise rests on its log.</summary>
     [Rule("REPL-FORGET-1")]
     private Step CopyAnew(ReplicaState s, FetchAnswered i) =>
-        SpareLost(s, i.Lost).Then(s => ResetLog(s, i.LogStart)).Then(FetchNext);
+        SpareLost(s, i).Then(s => ResetLog(s, i.LogStart)).Then(FetchNext);
 
     /// <summary>The log that is about to go may be the only one with records that its leader has lost.</summary>
     [Rule("REPL-TRUNC-7")]
-    private static Step SpareLost(ReplicaState s, LostRange lost)
+    private static Step SpareLost(ReplicaState s, FetchAnswered i)
     {
-        var from = Math.Max(s.Log.Start, lost.From);
-        return new(s, from < Math.Min(s.Log.End, lost.Below) ? [new SetAside(from)] : []);
+        var from = Math.Max(i.Lost.From, Math.Max(s.Log.Start, i.LogStart));
+        return new(s, from < Math.Min(s.Log.End, i.Lost.Below) ? [new SetAside(from) { Below = i.Lost.Below }] : []);
     }
 
     /// <summary>Notes under which horizon a copy begins, and when it has reached the leader's present.</summary>

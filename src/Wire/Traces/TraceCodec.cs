@@ -101,6 +101,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(19, typeof(AddRequested), nameof(AddRequested.Unverified))]
 [AddedInFormat(19, typeof(VerifyRequested), nameof(VerifyRequested.IsInherited))]
 [AddedInFormat(20, typeof(FetchAnswered), nameof(FetchAnswered.Lost))]
+[AddedInFormat(20, typeof(SetAside), nameof(SetAside.Below))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

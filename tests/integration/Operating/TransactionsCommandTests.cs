@@ -15,8 +15,15 @@ public sealed class TransactionsCommandTests
     [Fact]
     public async Task A_hanging_transaction_is_distinguished_from_an_ongoing_one_and_can_be_aborted()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            new() { BrokerSettings = { ["transaction.partition.verification.enable"] = "false" } });
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings =
+            {
+                ["transaction.partition.verification.enable"] = "false",
+                // Otherwise the leader may abort it before the command does (TXN-HANG-1).
+                ["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "3600000",
+            },
+        });
         await cluster.CreateTopicAsync("orders");
         await cluster.TryRun("transactions describe --transactional-id shop").Fails(1, "shop doesn't exist");
         await WriteWithoutCoordinatorAsync(cluster, producerId: 77_000);

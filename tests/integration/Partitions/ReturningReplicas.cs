@@ -132,14 +132,23 @@ public sealed class ReturningReplicas : IAsyncLifetime
         Assert.DoesNotContain("gone", KeysOf(3));
     }
 
-    [Fact]
-    public async Task A_replica_of_an_uncompacted_topic_keeps_the_only_copy_of_what_its_leader_has_lost()
+    [Fact, Trait("Rule", "REPL-TRUNC-7")]
+    public async Task The_only_copy_of_lost_records_stays_in_an_uncompacted_log_and_is_set_aside_by_a_later_copy_anew()
     {
         await LoseSegmentsOfLeader("delete");
-
-        await Return(leader: 1);
-
+        await Return();
         Assert.Contains("key 3", KeysOf(3));
+
+        await Leave();
+        _all.TopicOverrides["cleanup.policy"] = "compact";
+        _all.Adjust = s => s with { LogCleanerBackoffMs = 10, MinInsyncReplicas = 1 };
+        await Restart(Others);
+        await _all.SetLeader(T0, leader: 1, ++_epoch, Others, Replicas);
+        await Write("key 0", null);
+        await FillUntil(() => !KeysOf(1).Contains("key 0"));
+        await Return();
+
+        Assert.Equal(["key 2", "key 3"], KeysSetAsideBy(3));
     }
 
     [Theory, InlineData(1, false), InlineData(1, true), InlineData(2, false), InlineData(2, true)]
@@ -152,7 +161,7 @@ public sealed class ReturningReplicas : IAsyncLifetime
         await Return(leader);
 
         Assert.Equal(KeysOf(leader), KeysOf(3));
-        Assert.Equal(["key 2", "key 3"], SetAsideBy(3).SelectMany(file => KeysIn(File.ReadAllBytes(file))));
+        Assert.Equal(["key 2", "key 3"], KeysSetAsideBy(3));
         Assert.Empty(SetAsideBy(2));
     }
 
@@ -201,8 +210,10 @@ public sealed class ReturningReplicas : IAsyncLifetime
         foreach (var id in brokers) _all.Start(id);
     }
 
-    private IEnumerable<string> SetAsideBy(int broker) =>
-        Directory.GetFiles(_all.FolderOf(broker), "*.set-aside").Order();
+    private string[] SetAsideBy(int broker) => Directory.GetFiles(_all.FolderOf(broker), "*.set-aside");
+
+    private IEnumerable<string> KeysSetAsideBy(int broker) =>
+        SetAsideBy(broker).SelectMany(file => KeysIn(File.ReadAllBytes(file))).Order();
 
     private async Task Leave()
     {
