@@ -1,18 +1,20 @@
 // What the servers may do in a transaction: its coordinator, the leader of a partition, and the coordinator of a group
 // whose offsets it commits. This file is compiled, and judges the real cores.
 //
-// Timers aren't here, because a transaction may time out at any moment. Nor is the coordinator epoch of a marker: once
-// each transaction has an epoch of its own, all markers of that epoch say the same, whoever sends them.
+// Timers aren't here, because a transaction may time out at any moment. `JudgeSending` and `JudgeDefence` matter only
+// to the older protocol: once each transaction has an epoch of its own, all markers of that epoch say the same.
 module Transactions {
   datatype Guard =
     | Allowed
     | ServesOnlyLoaded | OneChangeAtATime | AnswersWhatHolds | AnswersOnlyStored | TracksItsLog
     | WaitsForMarkers | ObeysOnlyOwner | OpensOnRequest | KeepsPartitions | EndsByDecision | CommitsOnRequest
-    | DecisionRaisesEpoch | GrantsNewEpoch | RenewsOnlyTheId
+    | DecisionRaisesEpoch | DecidesOnlyOpen | GrantsNewEpoch | RenewsOnlyTheId
     | MarkerIsTheDecision | OneMarkerAtATime | CompletesWhenMarked
     | MarkerIsAsSent | ResponseIsAsSent | ConfirmationIsAsSent
     | RefusesOldEpochs | RefusesLateMarkers | OpensOnlyConfirmed | AppendsOnce | AcksOnlyEnded | RefusesOnlyOutdated
     | ForgetsOnlyExpired | TracksProducers
+    | NamesItsTerm | CountsRetries | TracksRetries
+    | AsksAfterMarker | AppendsEachMarker | RefusesOldTerms | RefusesOtherLeaders | RefusesEarlierTries | TracksMarkers
     | ReadsOnlyEnded | ListsAllAborted | ListsOnlyAborted | RemovesMarkersLast
     | FencesFormerOwners | TellsOnlyStable | TracksOffsets
 
@@ -134,6 +136,8 @@ module Transactions {
       if !(&& was.producer != Nobody && next.former in {Nobody, was.producer}
            && next.producer == if cause.End? && !cause.raisesEpoch then was.producer else Raised(was.producer))
       then DecisionRaisesEpoch else
+      // TXN-END-1: an EndTxn of the older protocol decides only an open transaction, whose markers end its own epoch.
+      if !(cause.End? && !cause.raisesEpoch ==> was.phase.Ongoing? && next.former == Nobody) then DecidesOnlyOpen else
       JudgePartitions(was, next)
     case _ =>
       // TXN-PHASE-1: an open transaction ends only by a decision, so that its partitions get markers.
@@ -277,6 +281,86 @@ module Transactions {
     case Plain => Unknown
     case Batch(producer, _, next, _) => Open(producer.epoch, next)
     case Marker(producer, _, _) => Closed(producer.epoch)
+  }
+
+  // What keeps a late marker or confirmation out of the next transaction, where transactions share a producer epoch.
+
+  datatype Fence = Fence(leaderEpoch: int, retries: int)
+
+  // A marker's coordinator epoch. It has a fence unless it ends an earlier producer epoch.
+  datatype Stamp = Stamp(term: int, fence: Option<Fence>)
+
+  // A coordinator's count for one transactional id. `failed` has the partitions whose try has failed since it rose.
+  datatype Retries = Retries(count: int, failed: set<Partition>)
+
+  datatype Sending = Try(to: Partition, term: int, retries: int) | Failure(to: Partition) | Recount(next: Retries)
+
+  function JudgeSending(c: Coordinator, r: Retries, s: Sending): Guard {
+    var counts := c.known.phase.Prepared? && c.known.former == Nobody;
+    match s
+    case Try(to, term, retries) =>
+      // TXN-MARK-1: a marker has the epoch of the coordinator that sends it.
+      if !(term == c.term) then NamesItsTerm else
+      // TXN-MARK-3: a marker without a raised epoch names more retries than each try of it that has failed.
+      if !(counts ==> retries >= r.count + if to in r.failed then 1 else 0) then CountsRetries else
+      Allowed
+    case Failure(_) => Allowed
+    case Recount(next) =>
+      // TXN-MARK-3: until a transaction is complete, its coordinator remembers the retries, and which tries failed.
+      if !(counts ==> next.count > r.count || (next.count == r.count && r.failed <= next.failed))
+      then TracksRetries else
+      Allowed
+  }
+
+  function AfterSending(c: Coordinator, r: Retries, s: Sending): Retries {
+    match s
+    case Try(_, _, retries) => if retries > r.count then Retries(retries, {}) else r
+    case Failure(to) => if to in c.awaited then r.(failed := r.failed + {to}) else r
+    case Recount(next) => next
+  }
+
+  // What a leader knows of a producer id's last marker. `asked` has the epochs whose verification began after it.
+  datatype Defence = Defence(leaderEpoch: int, term: int, retries: int, asked: set<int>)
+
+  datatype Defending =
+    | Question(epoch: int)                      // asks the coordinator to confirm the partition
+    | Opening(epoch: int)                       // appends the first batch of a transaction
+    | Ending(stamp: Stamp, isAppended: bool)    // accepts a marker
+    | Retain(next: Defence)
+
+  function JudgeDefence(d: Defence, a: Defending): Guard {
+    match a
+    case Question(_) => Allowed
+    case Opening(epoch) =>
+      // REPL-TXN-4: a batch opens a transaction only if the leader has asked about it since the producer's last marker.
+      if !(epoch in d.asked) then AsksAfterMarker else
+      Allowed
+    case Ending(Stamp(term, fence), isAppended) =>
+      // REPL-TXN-5: a leader appends each marker that it accepts, so that it and its successors refuse earlier ones.
+      if !(isAppended) then AppendsEachMarker else
+      // REPL-TXN-5: a partition takes no marker of an older coordinator epoch than the producer's last one.
+      if !(term >= d.term) then RefusesOldTerms else
+      // REPL-TXN-11: a leader takes no marker that names another leader epoch.
+      if !(fence.Some? ==> fence.value.leaderEpoch == d.leaderEpoch) then RefusesOtherLeaders else
+      // REPL-TXN-11: a leader takes no marker with fewer retries than an earlier one of the same coordinator epoch.
+      if !(fence.Some? && term == d.term ==> fence.value.retries >= d.retries) then RefusesEarlierTries else
+      Allowed
+    case Retain(next) =>
+      // REPL-TXN-11: a leader remembers a marker's coordinator epoch and retries, and which verifications it overtook.
+      if !(&& next.leaderEpoch == d.leaderEpoch && next.asked <= d.asked
+           && (next.term > d.term || (next.term == d.term && next.retries >= d.retries)))
+      then TracksMarkers else
+      Allowed
+  }
+
+  function AfterDefence(d: Defence, a: Defending): Defence {
+    match a
+    case Question(epoch) => d.(asked := d.asked + {epoch})
+    case Opening(_) => d
+    case Ending(Stamp(term, fence), _) =>
+      d.(term := term, asked := {},
+         retries := if fence.Some? then fence.value.retries else if term == d.term then d.retries else 0)
+    case Retain(next) => next
   }
 
   // What a partition shows of its log, in which an entry's index is its offset.

@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Transactions.dfy has the SHA-256 32E1187B4BC152E467D28E8E30ACB6AB06B3D4920C550EFC00695138D755E07B
+// Transactions.dfy has the SHA-256 EEEE04F8B578A617B2D613FE68949E713DC075B9B0DAFA5AD067688BCB554824
 namespace Reference.Models.Compiled.Transactions {
 
   internal partial class __default {
@@ -166,6 +166,8 @@ namespace Reference.Models.Compiled.Transactions {
               return Reference.Models.Compiled.Transactions.Guard.create_CommitsOnRequest();
             } else if (!(((!object.Equals((was).dtor_producer, Reference.Models.Compiled.Transactions.__default.Nobody)) && ((Dafny.Set<Reference.Models.Compiled.Transactions._IProducer>.FromElements(Reference.Models.Compiled.Transactions.__default.Nobody, (was).dtor_producer)).Contains((next).dtor_former))) && (object.Equals((next).dtor_producer, ((((cause).is_End) && (!((cause).dtor_raisesEpoch))) ? ((was).dtor_producer) : (Reference.Models.Compiled.Transactions.__default.Raised((was).dtor_producer))))))) {
               return Reference.Models.Compiled.Transactions.Guard.create_DecisionRaisesEpoch();
+            } else if (!(!(((cause).is_End) && (!((cause).dtor_raisesEpoch))) || ((((was).dtor_phase).is_Ongoing) && (object.Equals((next).dtor_former, Reference.Models.Compiled.Transactions.__default.Nobody))))) {
+              return Reference.Models.Compiled.Transactions.Guard.create_DecidesOnlyOpen();
             } else {
               return Reference.Models.Compiled.Transactions.__default.JudgePartitions(was, next);
             }
@@ -475,6 +477,147 @@ namespace Reference.Models.Compiled.Transactions {
         return Reference.Models.Compiled.Transactions.Writer.create_Closed((_2_producer).dtor_epoch);
       }
     }
+    public static Reference.Models.Compiled.Transactions._IGuard JudgeSending(Reference.Models.Compiled.Transactions._ICoordinator c, Reference.Models.Compiled.Transactions._IRetries r, Reference.Models.Compiled.Transactions._ISending s)
+    {
+      bool _0_counts = ((((c).dtor_known).dtor_phase).is_Prepared) && (object.Equals(((c).dtor_known).dtor_former, Reference.Models.Compiled.Transactions.__default.Nobody));
+      Reference.Models.Compiled.Transactions._ISending _source0 = s;
+      {
+        if (_source0.is_Try) {
+          BigInteger _1_to = _source0.dtor_to;
+          BigInteger _2_term = _source0.dtor_term;
+          BigInteger _3_retries = _source0.dtor_retries;
+          if (!((_2_term) == ((c).dtor_term))) {
+            return Reference.Models.Compiled.Transactions.Guard.create_NamesItsTerm();
+          } else if (!(!(_0_counts) || ((_3_retries) >= (((r).dtor_count) + (((((r).dtor_failed).Contains(_1_to)) ? (BigInteger.One) : (BigInteger.Zero))))))) {
+            return Reference.Models.Compiled.Transactions.Guard.create_CountsRetries();
+          } else {
+            return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+          }
+        }
+      }
+      {
+        if (_source0.is_Failure) {
+          return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+        }
+      }
+      {
+        Reference.Models.Compiled.Transactions._IRetries _4_next = _source0.dtor_next;
+        if (!(!(_0_counts) || ((((_4_next).dtor_count) > ((r).dtor_count)) || ((((_4_next).dtor_count) == ((r).dtor_count)) && (Dafny.Set<BigInteger>.IsSubsetOf((r).dtor_failed, (_4_next).dtor_failed)))))) {
+          return Reference.Models.Compiled.Transactions.Guard.create_TracksRetries();
+        } else {
+          return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+        }
+      }
+    }
+    public static Reference.Models.Compiled.Transactions._IRetries AfterSending(Reference.Models.Compiled.Transactions._ICoordinator c, Reference.Models.Compiled.Transactions._IRetries r, Reference.Models.Compiled.Transactions._ISending s)
+    {
+      Reference.Models.Compiled.Transactions._ISending _source0 = s;
+      {
+        if (_source0.is_Try) {
+          BigInteger _0_retries = _source0.dtor_retries;
+          if ((_0_retries) > ((r).dtor_count)) {
+            return Reference.Models.Compiled.Transactions.Retries.create(_0_retries, Dafny.Set<BigInteger>.FromElements());
+          } else {
+            return r;
+          }
+        }
+      }
+      {
+        if (_source0.is_Failure) {
+          BigInteger _1_to = _source0.dtor_to;
+          if (((c).dtor_awaited).Contains(_1_to)) {
+            Reference.Models.Compiled.Transactions._IRetries _2_dt__update__tmp_h0 = r;
+            Dafny.ISet<BigInteger> _3_dt__update_hfailed_h0 = Dafny.Set<BigInteger>.Union((r).dtor_failed, Dafny.Set<BigInteger>.FromElements(_1_to));
+            return Reference.Models.Compiled.Transactions.Retries.create((_2_dt__update__tmp_h0).dtor_count, _3_dt__update_hfailed_h0);
+          } else {
+            return r;
+          }
+        }
+      }
+      {
+        Reference.Models.Compiled.Transactions._IRetries _4_next = _source0.dtor_next;
+        return _4_next;
+      }
+    }
+    public static Reference.Models.Compiled.Transactions._IGuard JudgeDefence(Reference.Models.Compiled.Transactions._IDefence d, Reference.Models.Compiled.Transactions._IDefending a)
+    {
+      Reference.Models.Compiled.Transactions._IDefending _source0 = a;
+      {
+        if (_source0.is_Question) {
+          return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+        }
+      }
+      {
+        if (_source0.is_Opening) {
+          BigInteger _0_epoch = _source0.dtor_epoch;
+          if (!(((d).dtor_asked).Contains(_0_epoch))) {
+            return Reference.Models.Compiled.Transactions.Guard.create_AsksAfterMarker();
+          } else {
+            return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+          }
+        }
+      }
+      {
+        if (_source0.is_Ending) {
+          Reference.Models.Compiled.Transactions._IStamp stamp0 = _source0.dtor_stamp;
+          BigInteger _1_term = stamp0.dtor_term;
+          Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> _2_fence = stamp0.dtor_fence;
+          bool _3_isAppended = _source0.dtor_isAppended;
+          if (!(_3_isAppended)) {
+            return Reference.Models.Compiled.Transactions.Guard.create_AppendsEachMarker();
+          } else if (!((_1_term) >= ((d).dtor_term))) {
+            return Reference.Models.Compiled.Transactions.Guard.create_RefusesOldTerms();
+          } else if (!(!((_2_fence).is_Some) || ((((_2_fence).dtor_value).dtor_leaderEpoch) == ((d).dtor_leaderEpoch)))) {
+            return Reference.Models.Compiled.Transactions.Guard.create_RefusesOtherLeaders();
+          } else if (!(!(((_2_fence).is_Some) && ((_1_term) == ((d).dtor_term))) || ((((_2_fence).dtor_value).dtor_retries) >= ((d).dtor_retries)))) {
+            return Reference.Models.Compiled.Transactions.Guard.create_RefusesEarlierTries();
+          } else {
+            return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+          }
+        }
+      }
+      {
+        Reference.Models.Compiled.Transactions._IDefence _4_next = _source0.dtor_next;
+        if (!(((((_4_next).dtor_leaderEpoch) == ((d).dtor_leaderEpoch)) && (Dafny.Set<BigInteger>.IsSubsetOf((_4_next).dtor_asked, (d).dtor_asked))) && ((((_4_next).dtor_term) > ((d).dtor_term)) || ((((_4_next).dtor_term) == ((d).dtor_term)) && (((_4_next).dtor_retries) >= ((d).dtor_retries)))))) {
+          return Reference.Models.Compiled.Transactions.Guard.create_TracksMarkers();
+        } else {
+          return Reference.Models.Compiled.Transactions.Guard.create_Allowed();
+        }
+      }
+    }
+    public static Reference.Models.Compiled.Transactions._IDefence AfterDefence(Reference.Models.Compiled.Transactions._IDefence d, Reference.Models.Compiled.Transactions._IDefending a)
+    {
+      Reference.Models.Compiled.Transactions._IDefending _source0 = a;
+      {
+        if (_source0.is_Question) {
+          BigInteger _0_epoch = _source0.dtor_epoch;
+          Reference.Models.Compiled.Transactions._IDefence _1_dt__update__tmp_h0 = d;
+          Dafny.ISet<BigInteger> _2_dt__update_hasked_h0 = Dafny.Set<BigInteger>.Union((d).dtor_asked, Dafny.Set<BigInteger>.FromElements(_0_epoch));
+          return Reference.Models.Compiled.Transactions.Defence.create((_1_dt__update__tmp_h0).dtor_leaderEpoch, (_1_dt__update__tmp_h0).dtor_term, (_1_dt__update__tmp_h0).dtor_retries, _2_dt__update_hasked_h0);
+        }
+      }
+      {
+        if (_source0.is_Opening) {
+          return d;
+        }
+      }
+      {
+        if (_source0.is_Ending) {
+          Reference.Models.Compiled.Transactions._IStamp stamp0 = _source0.dtor_stamp;
+          BigInteger _3_term = stamp0.dtor_term;
+          Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> _4_fence = stamp0.dtor_fence;
+          Reference.Models.Compiled.Transactions._IDefence _5_dt__update__tmp_h1 = d;
+          BigInteger _6_dt__update_hretries_h0 = (((_4_fence).is_Some) ? (((_4_fence).dtor_value).dtor_retries) : ((((_3_term) == ((d).dtor_term)) ? ((d).dtor_retries) : (BigInteger.Zero))));
+          Dafny.ISet<BigInteger> _7_dt__update_hasked_h1 = Dafny.Set<BigInteger>.FromElements();
+          BigInteger _8_dt__update_hterm_h0 = _3_term;
+          return Reference.Models.Compiled.Transactions.Defence.create((_5_dt__update__tmp_h1).dtor_leaderEpoch, _8_dt__update_hterm_h0, _6_dt__update_hretries_h0, _7_dt__update_hasked_h1);
+        }
+      }
+      {
+        Reference.Models.Compiled.Transactions._IDefence _9_next = _source0.dtor_next;
+        return _9_next;
+      }
+    }
     public static Reference.Models.Compiled.Transactions._IGuard JudgeRead(Dafny.ISequence<Reference.Models.Compiled.Transactions._IEntry> log, BigInteger highWatermark, Reference.Models.Compiled.Transactions._IFetched r)
     {
       Dafny.ISequence<Reference.Models.Compiled.Transactions._IEntry> _0_committed = Reference.Models.Compiled.Transactions.__default.Below(log, highWatermark);
@@ -709,6 +852,7 @@ namespace Reference.Models.Compiled.Transactions {
     bool is_EndsByDecision { get; }
     bool is_CommitsOnRequest { get; }
     bool is_DecisionRaisesEpoch { get; }
+    bool is_DecidesOnlyOpen { get; }
     bool is_GrantsNewEpoch { get; }
     bool is_RenewsOnlyTheId { get; }
     bool is_MarkerIsTheDecision { get; }
@@ -725,6 +869,15 @@ namespace Reference.Models.Compiled.Transactions {
     bool is_RefusesOnlyOutdated { get; }
     bool is_ForgetsOnlyExpired { get; }
     bool is_TracksProducers { get; }
+    bool is_NamesItsTerm { get; }
+    bool is_CountsRetries { get; }
+    bool is_TracksRetries { get; }
+    bool is_AsksAfterMarker { get; }
+    bool is_AppendsEachMarker { get; }
+    bool is_RefusesOldTerms { get; }
+    bool is_RefusesOtherLeaders { get; }
+    bool is_RefusesEarlierTries { get; }
+    bool is_TracksMarkers { get; }
     bool is_ReadsOnlyEnded { get; }
     bool is_ListsAllAborted { get; }
     bool is_ListsOnlyAborted { get; }
@@ -784,6 +937,9 @@ namespace Reference.Models.Compiled.Transactions {
     public static _IGuard create_DecisionRaisesEpoch() {
       return new Guard_DecisionRaisesEpoch();
     }
+    public static _IGuard create_DecidesOnlyOpen() {
+      return new Guard_DecidesOnlyOpen();
+    }
     public static _IGuard create_GrantsNewEpoch() {
       return new Guard_GrantsNewEpoch();
     }
@@ -832,6 +988,33 @@ namespace Reference.Models.Compiled.Transactions {
     public static _IGuard create_TracksProducers() {
       return new Guard_TracksProducers();
     }
+    public static _IGuard create_NamesItsTerm() {
+      return new Guard_NamesItsTerm();
+    }
+    public static _IGuard create_CountsRetries() {
+      return new Guard_CountsRetries();
+    }
+    public static _IGuard create_TracksRetries() {
+      return new Guard_TracksRetries();
+    }
+    public static _IGuard create_AsksAfterMarker() {
+      return new Guard_AsksAfterMarker();
+    }
+    public static _IGuard create_AppendsEachMarker() {
+      return new Guard_AppendsEachMarker();
+    }
+    public static _IGuard create_RefusesOldTerms() {
+      return new Guard_RefusesOldTerms();
+    }
+    public static _IGuard create_RefusesOtherLeaders() {
+      return new Guard_RefusesOtherLeaders();
+    }
+    public static _IGuard create_RefusesEarlierTries() {
+      return new Guard_RefusesEarlierTries();
+    }
+    public static _IGuard create_TracksMarkers() {
+      return new Guard_TracksMarkers();
+    }
     public static _IGuard create_ReadsOnlyEnded() {
       return new Guard_ReadsOnlyEnded();
     }
@@ -866,6 +1049,7 @@ namespace Reference.Models.Compiled.Transactions {
     public bool is_EndsByDecision { get { return this is Guard_EndsByDecision; } }
     public bool is_CommitsOnRequest { get { return this is Guard_CommitsOnRequest; } }
     public bool is_DecisionRaisesEpoch { get { return this is Guard_DecisionRaisesEpoch; } }
+    public bool is_DecidesOnlyOpen { get { return this is Guard_DecidesOnlyOpen; } }
     public bool is_GrantsNewEpoch { get { return this is Guard_GrantsNewEpoch; } }
     public bool is_RenewsOnlyTheId { get { return this is Guard_RenewsOnlyTheId; } }
     public bool is_MarkerIsTheDecision { get { return this is Guard_MarkerIsTheDecision; } }
@@ -882,6 +1066,15 @@ namespace Reference.Models.Compiled.Transactions {
     public bool is_RefusesOnlyOutdated { get { return this is Guard_RefusesOnlyOutdated; } }
     public bool is_ForgetsOnlyExpired { get { return this is Guard_ForgetsOnlyExpired; } }
     public bool is_TracksProducers { get { return this is Guard_TracksProducers; } }
+    public bool is_NamesItsTerm { get { return this is Guard_NamesItsTerm; } }
+    public bool is_CountsRetries { get { return this is Guard_CountsRetries; } }
+    public bool is_TracksRetries { get { return this is Guard_TracksRetries; } }
+    public bool is_AsksAfterMarker { get { return this is Guard_AsksAfterMarker; } }
+    public bool is_AppendsEachMarker { get { return this is Guard_AppendsEachMarker; } }
+    public bool is_RefusesOldTerms { get { return this is Guard_RefusesOldTerms; } }
+    public bool is_RefusesOtherLeaders { get { return this is Guard_RefusesOtherLeaders; } }
+    public bool is_RefusesEarlierTries { get { return this is Guard_RefusesEarlierTries; } }
+    public bool is_TracksMarkers { get { return this is Guard_TracksMarkers; } }
     public bool is_ReadsOnlyEnded { get { return this is Guard_ReadsOnlyEnded; } }
     public bool is_ListsAllAborted { get { return this is Guard_ListsAllAborted; } }
     public bool is_ListsOnlyAborted { get { return this is Guard_ListsOnlyAborted; } }
@@ -904,6 +1097,7 @@ namespace Reference.Models.Compiled.Transactions {
         yield return Guard.create_EndsByDecision();
         yield return Guard.create_CommitsOnRequest();
         yield return Guard.create_DecisionRaisesEpoch();
+        yield return Guard.create_DecidesOnlyOpen();
         yield return Guard.create_GrantsNewEpoch();
         yield return Guard.create_RenewsOnlyTheId();
         yield return Guard.create_MarkerIsTheDecision();
@@ -920,6 +1114,15 @@ namespace Reference.Models.Compiled.Transactions {
         yield return Guard.create_RefusesOnlyOutdated();
         yield return Guard.create_ForgetsOnlyExpired();
         yield return Guard.create_TracksProducers();
+        yield return Guard.create_NamesItsTerm();
+        yield return Guard.create_CountsRetries();
+        yield return Guard.create_TracksRetries();
+        yield return Guard.create_AsksAfterMarker();
+        yield return Guard.create_AppendsEachMarker();
+        yield return Guard.create_RefusesOldTerms();
+        yield return Guard.create_RefusesOtherLeaders();
+        yield return Guard.create_RefusesEarlierTries();
+        yield return Guard.create_TracksMarkers();
         yield return Guard.create_ReadsOnlyEnded();
         yield return Guard.create_ListsAllAborted();
         yield return Guard.create_ListsOnlyAborted();
@@ -1204,6 +1407,27 @@ namespace Reference.Models.Compiled.Transactions {
       return s;
     }
   }
+  internal class Guard_DecidesOnlyOpen : Guard {
+    public Guard_DecidesOnlyOpen() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_DecidesOnlyOpen();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_DecidesOnlyOpen;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 13;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.DecidesOnlyOpen";
+      return s;
+    }
+  }
   internal class Guard_GrantsNewEpoch : Guard {
     public Guard_GrantsNewEpoch() : base() {
     }
@@ -1217,7 +1441,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 13;
+      hash = ((hash << 5) + hash) + 14;
       return (int) hash;
     }
     public override string ToString() {
@@ -1238,7 +1462,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 14;
+      hash = ((hash << 5) + hash) + 15;
       return (int) hash;
     }
     public override string ToString() {
@@ -1259,7 +1483,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 15;
+      hash = ((hash << 5) + hash) + 16;
       return (int) hash;
     }
     public override string ToString() {
@@ -1280,7 +1504,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 16;
+      hash = ((hash << 5) + hash) + 17;
       return (int) hash;
     }
     public override string ToString() {
@@ -1301,7 +1525,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 17;
+      hash = ((hash << 5) + hash) + 18;
       return (int) hash;
     }
     public override string ToString() {
@@ -1322,7 +1546,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 18;
+      hash = ((hash << 5) + hash) + 19;
       return (int) hash;
     }
     public override string ToString() {
@@ -1343,7 +1567,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 19;
+      hash = ((hash << 5) + hash) + 20;
       return (int) hash;
     }
     public override string ToString() {
@@ -1364,7 +1588,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 20;
+      hash = ((hash << 5) + hash) + 21;
       return (int) hash;
     }
     public override string ToString() {
@@ -1385,7 +1609,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 21;
+      hash = ((hash << 5) + hash) + 22;
       return (int) hash;
     }
     public override string ToString() {
@@ -1406,7 +1630,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 22;
+      hash = ((hash << 5) + hash) + 23;
       return (int) hash;
     }
     public override string ToString() {
@@ -1427,7 +1651,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 23;
+      hash = ((hash << 5) + hash) + 24;
       return (int) hash;
     }
     public override string ToString() {
@@ -1448,7 +1672,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 24;
+      hash = ((hash << 5) + hash) + 25;
       return (int) hash;
     }
     public override string ToString() {
@@ -1469,7 +1693,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 25;
+      hash = ((hash << 5) + hash) + 26;
       return (int) hash;
     }
     public override string ToString() {
@@ -1490,7 +1714,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 26;
+      hash = ((hash << 5) + hash) + 27;
       return (int) hash;
     }
     public override string ToString() {
@@ -1511,7 +1735,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 27;
+      hash = ((hash << 5) + hash) + 28;
       return (int) hash;
     }
     public override string ToString() {
@@ -1532,11 +1756,200 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 28;
+      hash = ((hash << 5) + hash) + 29;
       return (int) hash;
     }
     public override string ToString() {
       string s = "Transactions.Guard.TracksProducers";
+      return s;
+    }
+  }
+  internal class Guard_NamesItsTerm : Guard {
+    public Guard_NamesItsTerm() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_NamesItsTerm();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_NamesItsTerm;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 30;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.NamesItsTerm";
+      return s;
+    }
+  }
+  internal class Guard_CountsRetries : Guard {
+    public Guard_CountsRetries() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CountsRetries();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_CountsRetries;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 31;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.CountsRetries";
+      return s;
+    }
+  }
+  internal class Guard_TracksRetries : Guard {
+    public Guard_TracksRetries() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_TracksRetries();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_TracksRetries;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 32;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.TracksRetries";
+      return s;
+    }
+  }
+  internal class Guard_AsksAfterMarker : Guard {
+    public Guard_AsksAfterMarker() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_AsksAfterMarker();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_AsksAfterMarker;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 33;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.AsksAfterMarker";
+      return s;
+    }
+  }
+  internal class Guard_AppendsEachMarker : Guard {
+    public Guard_AppendsEachMarker() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_AppendsEachMarker();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_AppendsEachMarker;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 34;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.AppendsEachMarker";
+      return s;
+    }
+  }
+  internal class Guard_RefusesOldTerms : Guard {
+    public Guard_RefusesOldTerms() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_RefusesOldTerms();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_RefusesOldTerms;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 35;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.RefusesOldTerms";
+      return s;
+    }
+  }
+  internal class Guard_RefusesOtherLeaders : Guard {
+    public Guard_RefusesOtherLeaders() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_RefusesOtherLeaders();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_RefusesOtherLeaders;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 36;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.RefusesOtherLeaders";
+      return s;
+    }
+  }
+  internal class Guard_RefusesEarlierTries : Guard {
+    public Guard_RefusesEarlierTries() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_RefusesEarlierTries();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_RefusesEarlierTries;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 37;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.RefusesEarlierTries";
+      return s;
+    }
+  }
+  internal class Guard_TracksMarkers : Guard {
+    public Guard_TracksMarkers() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_TracksMarkers();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Guard_TracksMarkers;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 38;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Guard.TracksMarkers";
       return s;
     }
   }
@@ -1553,7 +1966,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 29;
+      hash = ((hash << 5) + hash) + 39;
       return (int) hash;
     }
     public override string ToString() {
@@ -1574,7 +1987,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 30;
+      hash = ((hash << 5) + hash) + 40;
       return (int) hash;
     }
     public override string ToString() {
@@ -1595,7 +2008,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 31;
+      hash = ((hash << 5) + hash) + 41;
       return (int) hash;
     }
     public override string ToString() {
@@ -1616,7 +2029,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 32;
+      hash = ((hash << 5) + hash) + 42;
       return (int) hash;
     }
     public override string ToString() {
@@ -1637,7 +2050,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 33;
+      hash = ((hash << 5) + hash) + 43;
       return (int) hash;
     }
     public override string ToString() {
@@ -1658,7 +2071,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 34;
+      hash = ((hash << 5) + hash) + 44;
       return (int) hash;
     }
     public override string ToString() {
@@ -1679,7 +2092,7 @@ namespace Reference.Models.Compiled.Transactions {
     }
     public override int GetHashCode() {
       ulong hash = 5381;
-      hash = ((hash << 5) + hash) + 35;
+      hash = ((hash << 5) + hash) + 45;
       return (int) hash;
     }
     public override string ToString() {
@@ -3567,6 +3980,615 @@ namespace Reference.Models.Compiled.Transactions {
       string s = "Transactions.Step.Remember";
       s += "(";
       s += Dafny.Helpers.ToString(this._writer);
+      s += ")";
+      return s;
+    }
+  }
+
+  internal interface _IFence {
+    bool is_Fence { get; }
+    BigInteger dtor_leaderEpoch { get; }
+    BigInteger dtor_retries { get; }
+    _IFence DowncastClone();
+  }
+  internal class Fence : _IFence {
+    public readonly BigInteger _leaderEpoch;
+    public readonly BigInteger _retries;
+    public Fence(BigInteger leaderEpoch, BigInteger retries) {
+      this._leaderEpoch = leaderEpoch;
+      this._retries = retries;
+    }
+    public _IFence DowncastClone() {
+      if (this is _IFence dt) { return dt; }
+      return new Fence(_leaderEpoch, _retries);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Fence;
+      return oth != null && this._leaderEpoch == oth._leaderEpoch && this._retries == oth._retries;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._leaderEpoch));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._retries));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Fence.Fence";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._leaderEpoch);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._retries);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Transactions._IFence theDefault = create(BigInteger.Zero, BigInteger.Zero);
+    public static Reference.Models.Compiled.Transactions._IFence Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IFence> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IFence>(Reference.Models.Compiled.Transactions.Fence.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IFence> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IFence create(BigInteger leaderEpoch, BigInteger retries) {
+      return new Fence(leaderEpoch, retries);
+    }
+    public static _IFence create_Fence(BigInteger leaderEpoch, BigInteger retries) {
+      return create(leaderEpoch, retries);
+    }
+    public bool is_Fence { get { return true; } }
+    public BigInteger dtor_leaderEpoch {
+      get {
+        return this._leaderEpoch;
+      }
+    }
+    public BigInteger dtor_retries {
+      get {
+        return this._retries;
+      }
+    }
+  }
+
+  internal interface _IStamp {
+    bool is_Stamp { get; }
+    BigInteger dtor_term { get; }
+    Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> dtor_fence { get; }
+    _IStamp DowncastClone();
+  }
+  internal class Stamp : _IStamp {
+    public readonly BigInteger _term;
+    public readonly Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> _fence;
+    public Stamp(BigInteger term, Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> fence) {
+      this._term = term;
+      this._fence = fence;
+    }
+    public _IStamp DowncastClone() {
+      if (this is _IStamp dt) { return dt; }
+      return new Stamp(_term, _fence);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Stamp;
+      return oth != null && this._term == oth._term && object.Equals(this._fence, oth._fence);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._term));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._fence));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Stamp.Stamp";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._term);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._fence);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Transactions._IStamp theDefault = create(BigInteger.Zero, Reference.Models.Compiled.Transactions.Option<Reference.Models.Compiled.Transactions._IFence>.Default());
+    public static Reference.Models.Compiled.Transactions._IStamp Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IStamp> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IStamp>(Reference.Models.Compiled.Transactions.Stamp.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IStamp> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IStamp create(BigInteger term, Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> fence) {
+      return new Stamp(term, fence);
+    }
+    public static _IStamp create_Stamp(BigInteger term, Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> fence) {
+      return create(term, fence);
+    }
+    public bool is_Stamp { get { return true; } }
+    public BigInteger dtor_term {
+      get {
+        return this._term;
+      }
+    }
+    public Reference.Models.Compiled.Transactions._IOption<Reference.Models.Compiled.Transactions._IFence> dtor_fence {
+      get {
+        return this._fence;
+      }
+    }
+  }
+
+  internal interface _IRetries {
+    bool is_Retries { get; }
+    BigInteger dtor_count { get; }
+    Dafny.ISet<BigInteger> dtor_failed { get; }
+    _IRetries DowncastClone();
+  }
+  internal class Retries : _IRetries {
+    public readonly BigInteger _count;
+    public readonly Dafny.ISet<BigInteger> _failed;
+    public Retries(BigInteger count, Dafny.ISet<BigInteger> failed) {
+      this._count = count;
+      this._failed = failed;
+    }
+    public _IRetries DowncastClone() {
+      if (this is _IRetries dt) { return dt; }
+      return new Retries(_count, _failed);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Retries;
+      return oth != null && this._count == oth._count && object.Equals(this._failed, oth._failed);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._count));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._failed));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Retries.Retries";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._count);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._failed);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Transactions._IRetries theDefault = create(BigInteger.Zero, Dafny.Set<BigInteger>.Empty);
+    public static Reference.Models.Compiled.Transactions._IRetries Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IRetries> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IRetries>(Reference.Models.Compiled.Transactions.Retries.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IRetries> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IRetries create(BigInteger count, Dafny.ISet<BigInteger> failed) {
+      return new Retries(count, failed);
+    }
+    public static _IRetries create_Retries(BigInteger count, Dafny.ISet<BigInteger> failed) {
+      return create(count, failed);
+    }
+    public bool is_Retries { get { return true; } }
+    public BigInteger dtor_count {
+      get {
+        return this._count;
+      }
+    }
+    public Dafny.ISet<BigInteger> dtor_failed {
+      get {
+        return this._failed;
+      }
+    }
+  }
+
+  internal interface _ISending {
+    bool is_Try { get; }
+    bool is_Failure { get; }
+    bool is_Recount { get; }
+    BigInteger dtor_to { get; }
+    BigInteger dtor_term { get; }
+    BigInteger dtor_retries { get; }
+    Reference.Models.Compiled.Transactions._IRetries dtor_next { get; }
+    _ISending DowncastClone();
+  }
+  internal abstract class Sending : _ISending {
+    public Sending() {
+    }
+    private static readonly Reference.Models.Compiled.Transactions._ISending theDefault = create_Try(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero);
+    public static Reference.Models.Compiled.Transactions._ISending Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._ISending> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._ISending>(Reference.Models.Compiled.Transactions.Sending.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._ISending> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _ISending create_Try(BigInteger to, BigInteger term, BigInteger retries) {
+      return new Sending_Try(to, term, retries);
+    }
+    public static _ISending create_Failure(BigInteger to) {
+      return new Sending_Failure(to);
+    }
+    public static _ISending create_Recount(Reference.Models.Compiled.Transactions._IRetries next) {
+      return new Sending_Recount(next);
+    }
+    public bool is_Try { get { return this is Sending_Try; } }
+    public bool is_Failure { get { return this is Sending_Failure; } }
+    public bool is_Recount { get { return this is Sending_Recount; } }
+    public BigInteger dtor_to {
+      get {
+        var d = this;
+        if (d is Sending_Try) { return ((Sending_Try)d)._to; }
+        return ((Sending_Failure)d)._to;
+      }
+    }
+    public BigInteger dtor_term {
+      get {
+        var d = this;
+        return ((Sending_Try)d)._term;
+      }
+    }
+    public BigInteger dtor_retries {
+      get {
+        var d = this;
+        return ((Sending_Try)d)._retries;
+      }
+    }
+    public Reference.Models.Compiled.Transactions._IRetries dtor_next {
+      get {
+        var d = this;
+        return ((Sending_Recount)d)._next;
+      }
+    }
+    public abstract _ISending DowncastClone();
+  }
+  internal class Sending_Try : Sending {
+    public readonly BigInteger _to;
+    public readonly BigInteger _term;
+    public readonly BigInteger _retries;
+    public Sending_Try(BigInteger to, BigInteger term, BigInteger retries) : base() {
+      this._to = to;
+      this._term = term;
+      this._retries = retries;
+    }
+    public override _ISending DowncastClone() {
+      if (this is _ISending dt) { return dt; }
+      return new Sending_Try(_to, _term, _retries);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Sending_Try;
+      return oth != null && this._to == oth._to && this._term == oth._term && this._retries == oth._retries;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._to));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._term));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._retries));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Sending.Try";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._to);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._term);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._retries);
+      s += ")";
+      return s;
+    }
+  }
+  internal class Sending_Failure : Sending {
+    public readonly BigInteger _to;
+    public Sending_Failure(BigInteger to) : base() {
+      this._to = to;
+    }
+    public override _ISending DowncastClone() {
+      if (this is _ISending dt) { return dt; }
+      return new Sending_Failure(_to);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Sending_Failure;
+      return oth != null && this._to == oth._to;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 1;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._to));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Sending.Failure";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._to);
+      s += ")";
+      return s;
+    }
+  }
+  internal class Sending_Recount : Sending {
+    public readonly Reference.Models.Compiled.Transactions._IRetries _next;
+    public Sending_Recount(Reference.Models.Compiled.Transactions._IRetries next) : base() {
+      this._next = next;
+    }
+    public override _ISending DowncastClone() {
+      if (this is _ISending dt) { return dt; }
+      return new Sending_Recount(_next);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Sending_Recount;
+      return oth != null && object.Equals(this._next, oth._next);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 2;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._next));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Sending.Recount";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._next);
+      s += ")";
+      return s;
+    }
+  }
+
+  internal interface _IDefence {
+    bool is_Defence { get; }
+    BigInteger dtor_leaderEpoch { get; }
+    BigInteger dtor_term { get; }
+    BigInteger dtor_retries { get; }
+    Dafny.ISet<BigInteger> dtor_asked { get; }
+    _IDefence DowncastClone();
+  }
+  internal class Defence : _IDefence {
+    public readonly BigInteger _leaderEpoch;
+    public readonly BigInteger _term;
+    public readonly BigInteger _retries;
+    public readonly Dafny.ISet<BigInteger> _asked;
+    public Defence(BigInteger leaderEpoch, BigInteger term, BigInteger retries, Dafny.ISet<BigInteger> asked) {
+      this._leaderEpoch = leaderEpoch;
+      this._term = term;
+      this._retries = retries;
+      this._asked = asked;
+    }
+    public _IDefence DowncastClone() {
+      if (this is _IDefence dt) { return dt; }
+      return new Defence(_leaderEpoch, _term, _retries, _asked);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Defence;
+      return oth != null && this._leaderEpoch == oth._leaderEpoch && this._term == oth._term && this._retries == oth._retries && object.Equals(this._asked, oth._asked);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._leaderEpoch));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._term));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._retries));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._asked));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Defence.Defence";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._leaderEpoch);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._term);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._retries);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._asked);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Transactions._IDefence theDefault = create(BigInteger.Zero, BigInteger.Zero, BigInteger.Zero, Dafny.Set<BigInteger>.Empty);
+    public static Reference.Models.Compiled.Transactions._IDefence Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IDefence> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IDefence>(Reference.Models.Compiled.Transactions.Defence.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IDefence> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IDefence create(BigInteger leaderEpoch, BigInteger term, BigInteger retries, Dafny.ISet<BigInteger> asked) {
+      return new Defence(leaderEpoch, term, retries, asked);
+    }
+    public static _IDefence create_Defence(BigInteger leaderEpoch, BigInteger term, BigInteger retries, Dafny.ISet<BigInteger> asked) {
+      return create(leaderEpoch, term, retries, asked);
+    }
+    public bool is_Defence { get { return true; } }
+    public BigInteger dtor_leaderEpoch {
+      get {
+        return this._leaderEpoch;
+      }
+    }
+    public BigInteger dtor_term {
+      get {
+        return this._term;
+      }
+    }
+    public BigInteger dtor_retries {
+      get {
+        return this._retries;
+      }
+    }
+    public Dafny.ISet<BigInteger> dtor_asked {
+      get {
+        return this._asked;
+      }
+    }
+  }
+
+  internal interface _IDefending {
+    bool is_Question { get; }
+    bool is_Opening { get; }
+    bool is_Ending { get; }
+    bool is_Retain { get; }
+    BigInteger dtor_epoch { get; }
+    Reference.Models.Compiled.Transactions._IStamp dtor_stamp { get; }
+    bool dtor_isAppended { get; }
+    Reference.Models.Compiled.Transactions._IDefence dtor_next { get; }
+    _IDefending DowncastClone();
+  }
+  internal abstract class Defending : _IDefending {
+    public Defending() {
+    }
+    private static readonly Reference.Models.Compiled.Transactions._IDefending theDefault = create_Question(BigInteger.Zero);
+    public static Reference.Models.Compiled.Transactions._IDefending Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IDefending> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IDefending>(Reference.Models.Compiled.Transactions.Defending.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Transactions._IDefending> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IDefending create_Question(BigInteger epoch) {
+      return new Defending_Question(epoch);
+    }
+    public static _IDefending create_Opening(BigInteger epoch) {
+      return new Defending_Opening(epoch);
+    }
+    public static _IDefending create_Ending(Reference.Models.Compiled.Transactions._IStamp stamp, bool isAppended) {
+      return new Defending_Ending(stamp, isAppended);
+    }
+    public static _IDefending create_Retain(Reference.Models.Compiled.Transactions._IDefence next) {
+      return new Defending_Retain(next);
+    }
+    public bool is_Question { get { return this is Defending_Question; } }
+    public bool is_Opening { get { return this is Defending_Opening; } }
+    public bool is_Ending { get { return this is Defending_Ending; } }
+    public bool is_Retain { get { return this is Defending_Retain; } }
+    public BigInteger dtor_epoch {
+      get {
+        var d = this;
+        if (d is Defending_Question) { return ((Defending_Question)d)._epoch; }
+        return ((Defending_Opening)d)._epoch;
+      }
+    }
+    public Reference.Models.Compiled.Transactions._IStamp dtor_stamp {
+      get {
+        var d = this;
+        return ((Defending_Ending)d)._stamp;
+      }
+    }
+    public bool dtor_isAppended {
+      get {
+        var d = this;
+        return ((Defending_Ending)d)._isAppended;
+      }
+    }
+    public Reference.Models.Compiled.Transactions._IDefence dtor_next {
+      get {
+        var d = this;
+        return ((Defending_Retain)d)._next;
+      }
+    }
+    public abstract _IDefending DowncastClone();
+  }
+  internal class Defending_Question : Defending {
+    public readonly BigInteger _epoch;
+    public Defending_Question(BigInteger epoch) : base() {
+      this._epoch = epoch;
+    }
+    public override _IDefending DowncastClone() {
+      if (this is _IDefending dt) { return dt; }
+      return new Defending_Question(_epoch);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Defending_Question;
+      return oth != null && this._epoch == oth._epoch;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Defending.Question";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._epoch);
+      s += ")";
+      return s;
+    }
+  }
+  internal class Defending_Opening : Defending {
+    public readonly BigInteger _epoch;
+    public Defending_Opening(BigInteger epoch) : base() {
+      this._epoch = epoch;
+    }
+    public override _IDefending DowncastClone() {
+      if (this is _IDefending dt) { return dt; }
+      return new Defending_Opening(_epoch);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Defending_Opening;
+      return oth != null && this._epoch == oth._epoch;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 1;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._epoch));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Defending.Opening";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._epoch);
+      s += ")";
+      return s;
+    }
+  }
+  internal class Defending_Ending : Defending {
+    public readonly Reference.Models.Compiled.Transactions._IStamp _stamp;
+    public readonly bool _isAppended;
+    public Defending_Ending(Reference.Models.Compiled.Transactions._IStamp stamp, bool isAppended) : base() {
+      this._stamp = stamp;
+      this._isAppended = isAppended;
+    }
+    public override _IDefending DowncastClone() {
+      if (this is _IDefending dt) { return dt; }
+      return new Defending_Ending(_stamp, _isAppended);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Defending_Ending;
+      return oth != null && object.Equals(this._stamp, oth._stamp) && this._isAppended == oth._isAppended;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 2;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._stamp));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._isAppended));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Defending.Ending";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._stamp);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._isAppended);
+      s += ")";
+      return s;
+    }
+  }
+  internal class Defending_Retain : Defending {
+    public readonly Reference.Models.Compiled.Transactions._IDefence _next;
+    public Defending_Retain(Reference.Models.Compiled.Transactions._IDefence next) : base() {
+      this._next = next;
+    }
+    public override _IDefending DowncastClone() {
+      if (this is _IDefending dt) { return dt; }
+      return new Defending_Retain(_next);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Transactions.Defending_Retain;
+      return oth != null && object.Equals(this._next, oth._next);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 3;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._next));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Transactions.Defending.Retain";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._next);
       s += ")";
       return s;
     }
