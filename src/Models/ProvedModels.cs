@@ -46,7 +46,7 @@ internal static class ProvedModels
             (Txn.TransactionsState s, Txn.TransactionInput i,
                 Step<Txn.TransactionsState, Txn.TransactionEffect> taken) => TransactionsJudge.Refuses(s, i, taken),
             (ReplicaState s, ReplicaInput i, Step<ReplicaState, ReplicaEffect> taken) =>
-                ProducersJudge.Refuses(s, i, taken),
+                ProducersJudge.Refuses(s, i, taken) ?? DefenceJudge.Refuses(s, i, taken),
             (Groups.CoordinatorState s, Groups.GroupInput i, Step<Groups.CoordinatorState, Groups.GroupEffect> taken) =>
                 OffsetsJudge.Refuses(s, i, taken),
             _ => null,

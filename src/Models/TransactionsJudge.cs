@@ -52,12 +52,16 @@ internal sealed class TransactionsJudge(TransactionsState was, TransactionInput 
     {
         var startsAfresh = was.Epoch != now.Epoch || now.Phase == TermPhase.Idle;
         var coordinator = startsAfresh ? M.__default.Elected(now.Epoch) : ViewOf(was, _before);
+        var retries = RetriesOf(startsAfresh ? TransactionEntry.Unknown : _before);
         foreach (var (action, what) in Received(read).Select(action => (action, (object)"its input"))
             .Concat(effects.SelectMany(Done, (effect, action) => (action, (object)effect)))
             .Append((create_Become(ViewOf(now, _after)), "its new state")))
         {
-            if (M.__default.Judge(coordinator, action) is { is_Allowed: false } guard)
-                return Refused(guard, $"{Describe(what)} for the transactional id '{id}'");
+            var guard = M.__default.Judge(coordinator, action);
+            if (guard.is_Allowed && SendingOf(action, what) is { } sending)
+                (guard, retries) = (M.__default.JudgeSending(coordinator, retries, sending),
+                    M.__default.AfterSending(coordinator, retries, sending));
+            if (!guard.is_Allowed) return Refused(guard, $"{Describe(what)} for the transactional id '{id}'");
             coordinator = M.__default.After(coordinator, action);
         }
         return null;
@@ -91,6 +95,17 @@ internal sealed class TransactionsJudge(TransactionsState was, TransactionInput 
         ],
         Reply or LoadTransactions or SetRetryAlarm or SetHoldAlarm => [],
     };
+
+    /// <summary>Returns what an action means for the count of a marker's retries, or null if nothing.</summary>
+    private M._ISending? SendingOf(M._IAction action, object what) =>
+        what is WriteMarkers { Marker: var marker }
+            ? M.Sending.create_Try(action.dtor_parcel.dtor_to, marker.CoordinatorEpoch, marker.Fence?.Retries ?? 0)
+        : action.is_Hear && action.dtor_term == now.Epoch && !action.dtor_isDone
+            ? M.Sending.create_Failure(action.dtor_partition)
+        : action.is_Become ? M.Sending.create_Recount(RetriesOf(_after))
+        : null;
+
+    private M._IRetries RetriesOf(TransactionEntry e) => M.Retries.create(e.Retries, SetOf(e.Refused));
 
     /// <summary>The request that has caused the step's write, or null if a timer has. It either waits for that write,
     /// or is the first held request, such as an InitProducerId that aborts a transaction.</summary>

@@ -33,8 +33,8 @@ internal static class ModelledBugs
     /// <summary>Returns the same search with the model as its only judge, or null if the bug's core has no
     /// model.</summary>
     public static ZooBug? JudgedByModel(this ZooBug bug) =>
-        // The models have no legacy broker, no retries of markers, and one coordinator of a group at a time.
-        bug.Rule is "REPL-FORGET-2" or "REPL-TXN-11" or "TXN-OFFSETS-5" ? null
+        // The models have no legacy broker, and one coordinator of a group at a time.
+        bug.Rule is "REPL-FORGET-2" or "TXN-OFFSETS-5" ? null
         : bug.Rule == "REPL-FORGET-1" ? bug with { Invariants = [PartitionJudge.Invariant] }
         : bug.Id is ['F', ..] ? bug with { Invariants = [TransactionsJudge.Invariant] }
         : ModelOf(bug.Classes[0].Type) is not { } model || KeepsRecords(bug) ? null
