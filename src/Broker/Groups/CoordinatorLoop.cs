@@ -119,4 +119,7 @@ internal sealed class CoordinatorLoop(BrokerSettings settings, HostedPartitions 
             TransactionalId = transactionalId,
             MayBeLarge = mayBeLarge,
         });
+
+    /// <inheritdoc cref="RemoteEffects.StillLeadsAsync"/>
+    public Task<bool?> StillLeadsAsync(PartitionId id, int epoch) => partitions.Remote.StillLeadsAsync(id, new(epoch));
 }

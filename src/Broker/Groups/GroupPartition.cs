@@ -104,7 +104,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     /// <summary>The ensemble is asked first, because it also answers while the log is unwritable.</summary>
     [Rule("TXN-OFFSETS-5")]
     private void Confirm(Append write) =>
-        host.Loop.RunInBackground(host.Partitions.Remote.StillLeadsAsync(_id, new(State.Epoch)), leads =>
+        host.Loop.RunInBackground(host.Loop.StillLeadsAsync(_id, State.Epoch), leads =>
         {
             if (leads is { } known) Report(write.Number, known ? ErrorCode.None : ErrorCode.NotLeaderOrFollower);
             else if (State.Appends.ContainsKey(write.Number)) RunAppend(write.Number, write.Records);

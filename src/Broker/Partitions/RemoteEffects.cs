@@ -45,12 +45,14 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, ILo
         return isOfTerm ? true : null;
     }
 
-    /// <summary>Brings a partition's leader epoch from the ensemble into the broker's metadata.</summary>
+    /// <summary>Brings a partition's leader epoch from the ensemble into the broker's metadata, and returns it.
+    /// </summary>
     [Rule("TXN-MARK-3")]
-    public async Task LearnLeaderAsync(PartitionId id)
+    public async Task<int?> LearnLeaderAsync(PartitionId id)
     {
-        if (await cluster.TryReadState(id).ConfigureAwait(false) is { } stored)
-            (cluster as ILearnsLeaders)?.Learn(id, stored);
+        if (await cluster.TryReadState(id).ConfigureAwait(false) is not { } stored) return null;
+        (cluster as ILearnsLeaders)?.Learn(id, stored);
+        return stored.LeaderEpoch.Value;
     }
 
     public void NoteSuccessor(PartitionId id, PartitionState stored)

@@ -23,6 +23,8 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
     private readonly Dictionary<(PartitionId, TransactionMarker), (InternalMarker Append, Task<ErrorCode> Result)>
         _waiting = [];
 
+    private readonly NamedEpochs _named = new();
+
     /// <summary>Sends a marker once, with one request to each leader. Returns a task for each of these.</summary>
     public IEnumerable<Task<(PartitionId Partition, MarkerResult Result)[]>> Send(
         TransactionMarker marker, IEnumerable<PartitionId> partitions)
@@ -53,11 +55,8 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         return results;
     }
 
-    [Rule("TXN-MARK-3")]
-    private static int[]? LeaderEpochsOf(ClusterView view, TransactionMarker marker, TopicPartitions[] topics) =>
-        marker.EndsEarlierEpoch
-            ? null
-            : [.. topics.SelectMany(t => t.Partitions, (t, index) => view.Topics[t.Name][index].LeaderEpoch)];
+    private static IEnumerable<PartitionId> PartitionsIn(TopicPartitions[] topics) =>
+        topics.SelectMany(t => t.Partitions, (t, index) => new PartitionId(t.Name, index));
 
     private async Task<(PartitionId, MarkerResult)[]> SendAsync(
         ClusterView view, int leader, TransactionMarker marker, PartitionId[] partitions)
@@ -72,17 +71,31 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             TransactionVersion = marker.EndsEarlierEpoch ? VersionThatRaisesEpochs : default,
             Topics = topics,
             Retries = marker.Fence?.Retries ?? 0,
-            LeaderEpochs = LeaderEpochsOf(view, marker, topics),
+            LeaderEpochs = marker.EndsEarlierEpoch ? null
+                : [.. PartitionsIn(topics).Select(p => _named.For(p, view.Topics[p.Topic][p.Partition].LeaderEpoch))],
         };
         var request = new WriteTxnMarkersRequest { Markers = [sent] };
         var response = leader == cluster.Self.Value
             ? await WriteAsync(request).ConfigureAwait(false)
             : await peers.AskAsync(leader, to => to.Send(Apis.WriteTxnMarkers, request)).ConfigureAwait(false);
         var errors = PartitionErrors.ByPartition(response?.Markers.SelectMany(m => m.Topics) ?? []);
-        // This broker may be cut off from the controller, and its retries need the current leader epoch.
-        var fenced = partitions.Where(p => errors.GetValueOrDefault(p) == ErrorCode.FencedLeaderEpoch);
-        await Task.WhenAll([.. fenced.Select(groups.Partitions.Remote.LearnLeaderAsync)]).ConfigureAwait(false);
-        return [.. partitions.Select(p => (p, ResultOf(errors.GetValueOrDefault(p, ErrorCode.RequestTimedOut))))];
+        await Task.WhenAll([.. PartitionsIn(topics).Zip(sent.LeaderEpochs ?? [],
+            (p, named) => PrepareRetryAsync(p, named, ErrorOf(p)))]).ConfigureAwait(false);
+        return [.. partitions.Select(p => (p, ResultOf(ErrorOf(p))))];
+
+        ErrorCode ErrorOf(PartitionId partition) => errors.GetValueOrDefault(partition, ErrorCode.RequestTimedOut);
+    }
+
+    /// <summary>This broker may be cut off from the controller, and its retries need the current leader epoch.
+    /// </summary>
+    [Rule("TXN-MARK-3")]
+    private async Task PrepareRetryAsync(PartitionId partition, int named, ErrorCode error)
+    {
+        var current = error == ErrorCode.FencedLeaderEpoch
+            ? await groups.Partitions.Remote.LearnLeaderAsync(partition).ConfigureAwait(false)
+            : null;
+        if (error == ErrorCode.None || current < named) _named.Forget(partition, named);
+        else _named.NoteFailure(partition, named);
     }
 
     private static MarkerResult ResultOf(ErrorCode error) =>
@@ -109,6 +122,7 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             && await client.ExistsAsync(MetadataKey.Deletion(partition.Topic).Path).ConfigureAwait(false) is not null;
         var isGone = isDoomed
             || await client.ExistsAsync(MetadataKey.Partition(partition).Path).ConfigureAwait(false) is null;
+        if (isGone) _named.Forget(partition, int.MaxValue);
         return (partition, isGone ? MarkerResult.PartitionDeleted : MarkerResult.Failed);
     }
 
@@ -118,8 +132,7 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         var marker = new TransactionMarker(new(m.ProducerId, m.ProducerEpoch), m.Committed, m.CoordinatorEpoch,
             EndsEarlierEpoch: m.TransactionVersion >= VersionThatRaisesEpochs);
         Dictionary<PartitionId, MarkerFence> fences = [];
-        var partitions = m.Topics.SelectMany(t => t.Partitions, (t, index) => new PartitionId(t.Name, index));
-        foreach (var (partition, epoch) in partitions.Zip(m.LeaderEpochs ?? []))
+        foreach (var (partition, epoch) in PartitionsIn(m.Topics).Zip(m.LeaderEpochs ?? []))
             fences[partition] = new(new(epoch), m.Retries);
         return new()
         {

@@ -22,6 +22,9 @@ internal sealed class TransactionPartition(
     private readonly CoordinatorLoop _loop = host.Loop;
     private readonly PartitionId _id = new(InternalTopics.TransactionState, index);
 
+    /// <summary>The latest term of which a record is committed.</summary>
+    private int _committedIn = -1;
+
     public TransactionsState State => core.State;
 
     public int Epoch => State.Epoch;
@@ -42,7 +45,9 @@ internal sealed class TransactionPartition(
         switch (effect)
         {
             case Store: break;
+            case Reply { NeedsConfirmation: true } e: ReplyIfCurrent(e, Epoch); break;
             case Reply e: host.Reply(e); break;
+            case WriteMarkers e when !e.Marker.EndsEarlierEpoch && _committedIn < Epoch: CommitThenMark(e); break;
             case WriteMarkers e: RunMarkers(e); break;
             case LoadTransactions e: RunLoad(e.Epoch); break;
             case SetRetryAlarm e: host.SetAlarm(new(AlarmKind.Retry, index, e.Id), e.AfterMs); break;
@@ -75,15 +80,52 @@ internal sealed class TransactionPartition(
         }
     }
 
-    private void Append(BatchBuilder batch, Store[] stores) =>
-        _loop.Append(_id, stores[0].Epoch, batch.Seal(Compression.None), transactionalId: null, error =>
+    private void Append(BatchBuilder batch, Store[] stores) => Append(batch, stores[0].Epoch, error =>
+    {
+        foreach (var store in stores.Where(store => store.IsAwaited))
+            Take(error == ErrorCode.None
+                ? new RecordStored(store.Epoch, store.Record.Id)
+                : new StoreFailed(store.Epoch, store.Record.Id, ErrorOf(error)));
+    });
+
+    private void Append(BatchBuilder batch, int epoch, Action<ErrorCode> done) =>
+        _loop.Append(_id, epoch, batch.Seal(Compression.None), transactionalId: null, error =>
         {
             batch.Dispose();
-            foreach (var store in stores.Where(store => store.IsAwaited))
-                Take(error == ErrorCode.None
-                    ? new RecordStored(store.Epoch, store.Record.Id)
-                    : new StoreFailed(store.Epoch, store.Record.Id, ErrorOf(error)));
+            if (error == ErrorCode.None) _committedIn = Math.Max(_committedIn, epoch);
+            done(error);
         });
+
+    /// <summary>Writes a tombstone for the empty transactional id, which no producer can have.</summary>
+    private void AppendNothing(int epoch, Action<ErrorCode> done)
+    {
+        var batch = new BatchBuilder(InitialBatchBytes);
+        TransactionRecords.Add(batch, new("", null), _loop.NowMs + _loop.WallOffsetMs);
+        Append(batch, epoch, done);
+    }
+
+    /// <summary>The ensemble is asked first, because it also answers while the log is unwritable.</summary>
+    [Rule("TXN-LOG-3")]
+    private void ReplyIfCurrent(Reply reply, int epoch)
+    {
+        _loop.RunInBackground(_loop.StillLeadsAsync(_id, epoch), leads =>
+        {
+            if (leads is { } known) Send(known ? ErrorCode.None : ErrorCode.NotLeaderOrFollower);
+            else AppendNothing(epoch, Send);
+        });
+
+        void Send(ErrorCode error) =>
+            host.Reply(error == ErrorCode.None ? reply : new(reply.Token, ErrorOf(error), ProducerIdentity.None));
+    }
+
+    [Rule("TXN-LOAD-3")]
+    private void CommitThenMark(WriteMarkers e) => AppendNothing(e.Marker.CoordinatorEpoch, error =>
+    {
+        if (error == ErrorCode.None) RunMarkers(e);
+        else
+            foreach (var partition in e.Partitions)
+                Take(new MarkerAnswered(e.Marker.CoordinatorEpoch, e.Id, partition, MarkerResult.Failed));
+    });
 
     private static TransactionError ErrorOf(ErrorCode error) => error switch
     {

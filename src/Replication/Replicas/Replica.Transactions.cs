@@ -84,7 +84,7 @@ public partial class Replica
         if (s.Lead?.Verifications.FirstOrDefault(one => one.Token == i.Token) is not { } done)
             return new(s, [], Ignored: "no batch waits for this answer");
         if (i.Error != ReplicaError.None) return Abandon(s, done, i.Error);
-        if (!IsStillValid(done)) return new(Replace(s, done, done.Repeated), [done.Repeated.Request]);
+        if (!IsStillValid(done)) return VerifyAgain(s, done);
 
         var step = AppendVerified(Replace(s, done, null), done.Waiting[0]);
         foreach (var later in done.Waiting[1..]) step = step.Then(next => OnProduceReceived(next, later));
@@ -97,6 +97,13 @@ public partial class Replica
     /// </summary>
     [Rule("REPL-TXN-4")]
     protected virtual bool IsStillValid(Verification verification) => !verification.SawMarker;
+
+    /// <summary>Without an epoch for each transaction, the next one would confirm a batch of the aborted one. So only
+    /// the producer knows whether to try again.</summary>
+    [Rule("REPL-TXN-4")]
+    private static Step VerifyAgain(ReplicaState s, Verification old) => old.Waiting[0].RaisesEpoch
+        ? new(Replace(s, old, old.Repeated), [old.Repeated.Request])
+        : Abandon(s, old, ReplicaError.NotLeader);
 
     private Step AppendVerified(ReplicaState s, ProduceReceived i) => i.Acks == Acks.All && !MayAppend(s)
         ? RefuseProduce(s, i, ReplicaError.NotEnoughReplicas)

@@ -15,6 +15,7 @@ public sealed partial record Store(int Epoch, TransactionRecord Record, bool IsA
 
 /// <summary>Send a marker to the leaders of these partitions, once. Report exactly one <see cref="MarkerAnswered"/> for
 /// each partition.</summary>
+/// <remarks>A marker that raises no epoch must wait until a record of this term is committed (TXN-LOAD-3).</remarks>
 public sealed partial record WriteMarkers(string Id, TransactionMarker Marker,
     ImmutableSortedSet<PartitionId> Partitions) : TransactionEffect;
 
@@ -38,7 +39,12 @@ public readonly partial record struct TransactionMarker(ProducerIdentity Produce
 /// Respond to a request. On success, <paramref name="Producer"/> is the producer id and epoch that the client uses from
 /// now on.
 /// </summary>
-public sealed partial record Reply(long Token, TransactionError Error, ProducerIdentity Producer) : TransactionEffect;
+public sealed partial record Reply(long Token, TransactionError Error, ProducerIdentity Producer) : TransactionEffect
+{
+    /// <summary>Whether the host must first confirm that the term hasn't ended, and otherwise respond with an error.
+    /// </summary>
+    internal bool NeedsConfirmation { get; init; }
+}
 
 /// <summary>
 /// Report <see cref="RetryDue"/> after a pause. The timer replaces an earlier one for this transactional id.

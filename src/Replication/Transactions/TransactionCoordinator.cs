@@ -125,8 +125,16 @@ public partial class TransactionCoordinator(TransactionSettings settings)
     private static Step Refuse(TransactionsState s, TransactionRequest i, TransactionError error) =>
         new(s, [Refused(i.Token, error)]);
 
-    private static Step Accept(TransactionsState s, TransactionRequest i, Transaction t) =>
-        new(s, [new Reply(i.Token, TransactionError.None, t.Producer)]);
+    /// <summary>Answers a request that needs no write. A deposed coordinator may remember an earlier transaction, which
+    /// a producer of the older protocol names just like its present one.</summary>
+    [Rule("TXN-LOG-3")]
+    private static Step Accept(TransactionsState s, TransactionRequest i, Transaction t) => new(s,
+    [
+        new Reply(i.Token, TransactionError.None, t.Producer)
+        {
+            NeedsConfirmation = i is AddRequested { Connection: > 0 } or EndRequested { RaisesEpoch: false },
+        },
+    ]);
 
     private static Step Ignore(TransactionsState s, string why) => new(s, [], why);
 }

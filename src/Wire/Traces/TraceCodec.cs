@@ -102,6 +102,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(19, typeof(VerifyRequested), nameof(VerifyRequested.IsInherited))]
 [AddedInFormat(20, typeof(FetchAnswered), nameof(FetchAnswered.Lost))]
 [AddedInFormat(20, typeof(SetAside), nameof(SetAside.Below))]
+[AddedInFormat(20, typeof(Replication.Transactions.Reply), nameof(Replication.Transactions.Reply.NeedsConfirmation))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

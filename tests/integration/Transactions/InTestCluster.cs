@@ -86,6 +86,39 @@ public sealed class InTestCluster
         Assert.NotEqual(1, (await fetching).Topics[0].Partitions[0].Offset);
     }
 
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "TXN-LOG-3")]
+    public async Task A_deposed_coordinator_does_not_take_the_next_EndTxn_for_a_repetition()
+    {
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings = { ["transaction.state.log.num.partitions"] = "1" },
+        });
+        await cluster.CreateTopicAsync("orders");
+        using var consumer = cluster.Consumer().Build();
+        await CommitAsync(cluster, consumer, 1, cluster.BootstrapServers);
+        var deposed = await cluster.LeaderAsync("__transaction_state");
+        using var connection = await KafkaConnection.ConnectAsync(
+            Reference.Hosting.TcpNetwork.Instance, "127.0.0.1", IPEndPoint.Parse(deposed.Address).Port, "t", default);
+        var described = await connection.Send(Apis.DescribeTransactions, new() { TransactionalIds = ["shop"] });
+        var shop = described.Transactions[0];
+        EndTxnRequest commit = new()
+        {
+            TransactionalId = "shop",
+            ProducerId = shop.ProducerId,
+            ProducerEpoch = shop.ProducerEpoch,
+            Committed = true,
+        };
+        Assert.Equal(Wire.Protocol.ErrorCode.None, (await connection.Send(Apis.EndTxn, commit, 3)).Error);
+        deposed.Pause();
+        await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(10));
+        await cluster.WaitUntilStableAsync();
+
+        var ending = connection.Send(Apis.EndTxn, commit, 3);
+        deposed.Resume();
+
+        Assert.NotEqual(Wire.Protocol.ErrorCode.None, (await ending).Error);
+    }
+
     private static async Task<long> CommittedAsync<TKey, TValue>(IConsumer<TKey, TValue> consumer) =>
         (await Users.OnOwnThread(() => consumer.Committed([new("orders", 0)], Users.Patience)))[0].Offset.Value;
 

@@ -31,6 +31,22 @@ public sealed class RemoteCoordinator : TransactionalBroker
         Assert.Equal((4, 1), await AtLeader(ReadCommitted));
     }
 
+    [Fact, Trait("Rule", "TXN-LOAD-3")]
+    public async Task A_new_coordinator_commits_a_record_before_it_repeats_a_WriteTxnMarkers()
+    {
+        var producer = await BeginTransaction();
+        _ignores = request => request.Markers is [_];
+        await End(producer, commit: true);
+        var before = await EndOfCoordinatorsLog();
+
+        await Restart();
+
+        await Until(async () => await EndOfCoordinatorsLog() == before + 1);
+        _ignores = _ => false;
+        await UntilState("CompleteCommit");
+        Assert.Equal((2, 0), await AtLeader(ReadCommitted));
+    }
+
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "TXN-HANG-1")]
     public async Task An_idle_transaction_stays_open_whether_or_not_its_coordinator_answers_the_leader(bool answers)
     {
@@ -71,6 +87,11 @@ public sealed class RemoteCoordinator : TransactionalBroker
         await Until(async () => await AtLeader(() => Write(producer)) == ErrorCode.None);
         return producer;
     }
+
+    private async Task<long> EndOfCoordinatorsLog() => (await Broker.Send(Apis.ListOffsets, new()
+    {
+        Topics = [new() { Name = "__transaction_state", Partitions = [new() { Timestamp = -1 }] }],
+    })).Topics[0].Partitions[0].Offset;
 
     private async Task<T> AtLeader<T>(Func<Task<T>> ask)
     {

@@ -22,7 +22,8 @@ public class ReplicaTransactionsTests
     /// <summary>
     /// A leader with log end offset 5, whose produce request 1 waits for verification by the transaction coordinator.
     /// </summary>
-    private static ReplicaState Verifying() => Leader().After(new ProducersRead(Producers.None, Write(1, 0)));
+    private static ReplicaState Verifying(bool raisesEpoch = false) =>
+        Leader().After(new ProducersRead(Producers.None, Write(1, 0) with { RaisesEpoch = raisesEpoch }));
 
     private static ReplicaState InTransaction() => Verifying().After(new TransactionVerified(1, ReplicaError.None));
 
@@ -151,9 +152,17 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-4")]
-    public void A_transaction_marker_during_a_verification_makes_the_leader_ask_the_coordinator_again()
+    public void In_the_older_protocol_a_marker_during_a_verification_makes_the_producer_retry()
     {
         var step = Verifying().After(Marker(2)).Take(new TransactionVerified(1, ReplicaError.None));
+        Assert.Equal([new AnswerProduce(1, ReplicaError.NotLeader, -1)], step.Effects.ToArray());
+        Assert.Empty(step.State.Lead!.Verifications);
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-4")]
+    public void With_an_epoch_for_each_transaction_a_marker_during_a_verification_makes_the_leader_ask_again()
+    {
+        var step = Verifying(raisesEpoch: true).After(Marker(2)).Take(new TransactionVerified(1, ReplicaError.None));
         Assert.Equal([new VerifyTransaction(1, Producer, 0)], step.Effects.ToArray());
         Assert.Equal(7, step.State.After(new TransactionVerified(1, ReplicaError.None)).Log.End);
     }

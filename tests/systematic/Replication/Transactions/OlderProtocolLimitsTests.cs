@@ -6,7 +6,8 @@ using Reference.Systematic.Replication.Replicas;
 namespace Reference.Systematic.Replication.Transactions;
 
 /// <summary>Shows why the theorems about the older protocol need their assumptions: each test breaks one of them, and
-/// the correct cores then break a transaction. One partition has a real leader, in leader epoch 3.</summary>
+/// the correct cores then break a transaction. That takes a host which ignores TXN-LOG-3, TXN-LOAD-3 or TXN-MARK-3. One
+/// partition has a real leader, in leader epoch 3.</summary>
 public sealed class OlderProtocolLimitsTests
 {
     private const string Id = "x";
@@ -84,23 +85,6 @@ public sealed class OlderProtocolLimitsTests
         Assert.True(Appends(late, leaderEpoch: 4));
 
         Assert.False(IsOpen);
-    }
-
-    [Fact]
-    public void A_batch_whose_verification_outlasts_its_abort_joins_the_next_transaction()
-    {
-        Term only = new(0, Record(TransactionPhase.Ongoing, [A]));
-        var batch = Batch(0);
-        Lead(batch);
-        Assert.True(only.Accepts(Verify));
-        Ends(only, commit: false);
-        only.Write(Add(A));
-
-        Assert.IsType<VerifyTransaction>(Assert.Single(Lead(new TransactionVerified(batch.Token, ReplicaError.None))));
-        Assert.True(only.Accepts(Verify));
-        Lead(new TransactionVerified(batch.Token, ReplicaError.None));
-
-        Assert.True(IsOpen);
     }
 
     private static VerifyRequested Verify => new(1, Id, Producer, A, 0);
