@@ -57,7 +57,7 @@ public sealed class StoredAcls : GuardedBroker
 
     [Theory, Trait("Rule", "SEC-ACL-4"), Trait("Setting", "allow.everyone.if.no.acl.found")]
     [InlineData(false), InlineData(true)]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public async Task An_unreadable_ACL_znode_denies_access_to_its_topic_until_it_is_repaired(bool isDeleted)
     {
         await BeginGuarded("allow.everyone.if.no.acl.found=true");
@@ -144,7 +144,7 @@ public sealed class StoredAcls : GuardedBroker
         Assert.Equal([Topic], await Names(Broker, new()));
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-16"), Trait("Rule", "SEC-ACL-10"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "SEC-ACL-16"), Trait("Rule", "SEC-ACL-10"), Trait("Tier", "Nightly")]
     public async Task Concurrent_ACL_writes_of_two_brokers_lose_nothing_and_a_new_broker_loads_them_all()
     {
         await BeginGuarded();
@@ -196,7 +196,7 @@ public sealed class StoredAcls : GuardedBroker
         await Until(async () => await Metric(away, "kafka_acls") == 1);
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-10"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "SEC-ACL-10"), Trait("Tier", "Nightly")]
     public async Task A_broker_that_may_not_read_the_ACLs_doesnt_start()
     {
         await BeginGuarded();
@@ -232,7 +232,7 @@ public sealed class StoredAcls : GuardedBroker
             (await client.Send(Apis.Produce, ProduceTo("shared"))).Topics[0].Partitions[0].Error == ErrorCode.None);
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-7"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "SEC-ACL-7"), Trait("Tier", "Nightly")]
     public async Task A_follower_that_loses_ClusterAction_stops_copying_and_catches_up_when_it_gets_it_back()
     {
         await BeginGuarded();
@@ -264,7 +264,7 @@ public sealed class StoredAcls : GuardedBroker
         }
     }
 
-    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Full"), Trait("Rule", "SEC-ACL-12")]
+    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Nightly"), Trait("Rule", "SEC-ACL-12")]
     public async Task ACL_changes_spread_on_Apache_ZooKeeper_despite_deleted_notifications_and_a_restart()
     {
         await using var zooKeeper = await ApacheZooKeeper.StartAsync();

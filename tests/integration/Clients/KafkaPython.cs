@@ -4,10 +4,10 @@ namespace Reference.Integration.Clients;
 
 /// <summary>Tests this repository's brokers with the client kafka-python, which shares no code with
 /// librdkafka.</summary>
-[Collection(SharedCluster.Name), Trait("Tier", "Full")]
+[Collection(SharedCluster.Name)]
 public sealed class KafkaPython(LocalClusterFixture fixture)
 {
-    [InstalledFact(Installed.KafkaPython)]
+    [InstalledFact(Installed.KafkaPython), Trait("Tier", "Full")]
     public async Task Kafka_python_reads_the_records_that_it_has_produced()
     {
         var printed = await Installed.RunPython("""
@@ -44,7 +44,7 @@ public sealed class KafkaPython(LocalClusterFixture fixture)
     [InlineData("gzip")]
     [InlineData("snappy")]
     [InlineData("lz4")]
-    [InstalledTheory(Installed.KafkaPythonCodecs)]
+    [InstalledTheory(Installed.KafkaPythonCodecs), Trait("Tier", "Full")]
     public async Task A_kafka_python_group_reads_the_compressed_records_of_each_key_in_order(string codec)
     {
         await fixture.EnsureServingAsync();
@@ -72,14 +72,14 @@ public sealed class KafkaPython(LocalClusterFixture fixture)
         Assert.Equal("read 500 of 7 keys", printed.Trim());
     }
 
-    [InstalledFact(Installed.KafkaPython)]
+    [InstalledFact(Installed.KafkaPython), Trait("Tier", "Nightly")]
     public Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "python", (bootstrap, group, topic) => GroupMember.Start(Installed.Python,
             Path.Combine(AppContext.BaseDirectory, "Clients/Groups/member.py"), bootstrap, group, topic));
 
     /// <summary>kafka-python can read records with zstd compression, although it sends an old version of the fetch
     /// request.</summary>
-    [InstalledFact(Installed.KafkaPythonCodecs), Trait("Rule", "FETCH-READ-2")]
+    [InstalledFact(Installed.KafkaPythonCodecs), Trait("Rule", "FETCH-READ-2"), Trait("Tier", "Full")]
     public async Task Kafka_python_and_kcat_read_records_that_kafka_python_compressed_with_zstd()
     {
         await fixture.EnsureServingAsync();

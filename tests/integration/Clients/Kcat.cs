@@ -7,10 +7,10 @@ using Reference.Integration.Operating;
 namespace Reference.Integration.Clients;
 
 /// <summary>Tests this repository's brokers with kcat, a command-line client for Kafka.</summary>
-[Collection(SharedCluster.Name), Trait("Tier", "Full")]
+[Collection(SharedCluster.Name)]
 public sealed class Kcat(LocalClusterFixture fixture)
 {
-    [InstalledFact(Installed.Kcat)]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_lists_three_brokers_and_one_controller()
     {
         await fixture.EnsureServingAsync();
@@ -28,7 +28,7 @@ public sealed class Kcat(LocalClusterFixture fixture)
     [InlineData("snappy")]
     [InlineData("lz4")]
     [InlineData("zstd")]
-    [InstalledTheory(Installed.Kcat)]
+    [InstalledTheory(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_reads_the_compressed_records_that_it_has_produced(string codec)
     {
         var topic = fixture.NewName("kcat");
@@ -42,7 +42,7 @@ public sealed class Kcat(LocalClusterFixture fixture)
         Assert.Equal(lines, consumed.StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct());
     }
 
-    [InstalledFact(Installed.Kcat)]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_reads_the_records_of_each_key_in_order()
     {
         var topic = fixture.NewName("kcat-keys");
@@ -59,7 +59,7 @@ public sealed class Kcat(LocalClusterFixture fixture)
             Assert.Equal(key.Order(StringComparer.Ordinal), key);
     }
 
-    [InstalledFact(Installed.Kcat)]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Full")]
     public async Task Kcat_commits_its_transaction_at_the_end_of_its_input_and_aborts_it_on_a_signal()
     {
         await fixture.EnsureServingAsync();
@@ -100,7 +100,7 @@ public sealed class Kcat(LocalClusterFixture fixture)
             .StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    [InstalledFact(Installed.Kcat)]
+    [InstalledFact(Installed.Kcat), Trait("Tier", "Nightly")]
     public Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "kcat", (bootstrap, group, topic) =>
             GroupMember.Start(Installed.Kcat, "-b", bootstrap, "-G", group, "-u", "-f", "%p %o %s\\n",

@@ -5,7 +5,7 @@ using Reference.Integration.ZooKeeper.Servers;
 namespace Reference.Integration.Configuration;
 
 /// <summary>Tests what the servers' commands make of a file and their arguments.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class StartMessages : ConfiguredCluster
 {
     [Fact, Trait("Setting", "admin.serverAddress"), Trait("Setting", "admin.serverPort")]

@@ -13,7 +13,7 @@ namespace Reference.Integration.Conformance;
 
 public sealed class ZooKeeperConformanceTests
 {
-    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Full")]
+    [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Nightly")]
     public async Task Conform_finds_only_known_differences_from_Apache_ZooKeeper_and_cleans_up()
     {
         await using var apache = await ApacheZooKeeper.StartAsync(null, "maxSessionTimeout=60000", "forceSync=no");

@@ -15,7 +15,7 @@ public sealed class MembersTests(ITestOutputHelper output)
 
     private static string Program => ClusterProcess.DefaultProgram;
 
-    [InstalledFact(Installed.Kazoo, Installed.ZkCli), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Kazoo, Installed.ZkCli), Trait("Tier", "Nightly")]
     public async Task Reconfigs_from_one_voter_to_three_to_five_to_three_other_voters_lose_no_write()
     {
         using var folder = new TemporaryFolder();

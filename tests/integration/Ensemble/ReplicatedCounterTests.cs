@@ -7,7 +7,7 @@ using Reference.Integration.Hosting;
 namespace Reference.Integration.Ensemble;
 
 /// <summary>Runs examples/Counter as three processes.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class ReplicatedCounterTests(ITestOutputHelper output) : IDisposable
 {
     private const int Kills = 10, IncrementsBetweenKills = 120;

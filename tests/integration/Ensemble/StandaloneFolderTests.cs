@@ -11,7 +11,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
 {
     private static readonly int[] All = [1, 2, 3];
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [MemberData(nameof(DataDirCombinations.All), MemberType = typeof(DataDirCombinations))]
     public async Task Merging_standalone_servers_into_an_ensemble_never_stops_a_server_with_znodes(
         DataDirState one, DataDirState two, int first)
@@ -44,7 +44,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
         await UntilAllServe(1);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_former_standalone_server_without_znodes_does_not_serve_until_it_reaches_every_voter()
     {
         await RunAlone(1, WithData);
@@ -59,7 +59,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
         await UntilAllServe(1);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_quorum_without_znodes_stops_when_it_meets_a_standalone_server_with_data()
     {
         await Task.WhenAll(All.Select(id => Start(id, All).ServingAsync()));
@@ -81,7 +81,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
         await UntilAllServe(1);
     }
 
-    [Theory, Trait("Tier", "Full"), InlineData(WithData), InlineData(WithoutData)]
+    [Theory, Trait("Tier", "Nightly"), InlineData(WithData), InlineData(WithoutData)]
     public async Task A_member_that_has_missed_all_writes_rejoins_despite_a_leftover_standalone_folder(DataDirState use)
     {
         await Task.WhenAll(All.Select(id => Start(id, All).ServingAsync()));
@@ -100,7 +100,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
         await UntilAllServe(use == WithData ? [2] : []);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_standalone_server_adds_no_voters_even_after_a_peer_with_conflicting_data_has_stopped()
     {
         foreach (var id in All[..2]) await RunAlone(id, WithData);
@@ -117,7 +117,7 @@ public sealed class StandaloneFolderTests : EditedEnsemble
         await UntilVoters(All);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_standalone_server_does_not_serve_while_its_listed_peers_run_another_ensemble()
     {
         await Task.WhenAll(All[1..].Select(id => Start(id, All[1..]).ServingAsync()));

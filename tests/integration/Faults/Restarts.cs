@@ -7,7 +7,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Kills and restarts all six processes of a cluster. Clients send requests while the processes are
 /// starting.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Restarts(LocalClusterFixture fixture) : IClassFixture<LocalClusterFixture>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);

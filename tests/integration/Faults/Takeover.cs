@@ -8,7 +8,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests that another broker takes over when the controller is killed, without waiting for the killed broker's
 /// ZooKeeper session to expire.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Takeover
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);

@@ -8,7 +8,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Tests mistakes that an operator can correct, such as a wrong configuration. The server must print one line
 /// of advice, and stop with exit code 2.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class WrongStarts
 {
     [Theory]

@@ -12,7 +12,7 @@ namespace Reference.Integration.Logins;
 
 /// <summary>Gives a broker process secrets in every way that logins have, and looks for them in all that it
 /// shows.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full"), Trait("Advisory", "CVE-2026-24308")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly"), Trait("Advisory", "CVE-2026-24308")]
 public sealed class KeptSecrets
 {
     private const string Word = "s3cret";

@@ -36,7 +36,7 @@ public sealed class RealClients(SaslCluster cluster)
     /// <summary>kcat 1.7 can send only unsigned tokens.</summary>
     public static TheoryData<string, string> WithPasswords => OnBothListeners(Mechanisms.All.Remove(Bearer));
 
-    [InstalledTheory(Installed.Kcat), MemberData(nameof(WithPasswords)), Trait("Tier", "Full")]
+    [InstalledTheory(Installed.Kcat), MemberData(nameof(WithPasswords)), Trait("Tier", "Nightly")]
     public async Task Kcat_writes_and_reads(string mechanism, string listener)
     {
         var (topic, options) = (await cluster.NewTopicAsync(), KcatOptions(mechanism, listener, SecretOf(mechanism)));
@@ -48,7 +48,7 @@ public sealed class RealClients(SaslCluster cluster)
         Assert.Equal("abc\n", consumed.StandardOutput);
     }
 
-    [InstalledTheory(Installed.Kcat), Trait("Tier", "Full")]
+    [InstalledTheory(Installed.Kcat), Trait("Tier", "Nightly")]
     [InlineData("PLAIN", "Invalid username or password"), InlineData(Bearer, "invalid_token")]
     public async Task Kcat_prints_why_it_is_refused(string mechanism, string reason)
     {
@@ -62,13 +62,13 @@ public sealed class RealClients(SaslCluster cluster)
         Assert.Contains(reason, listed.StandardError);
     }
 
-    [InstalledTheory(Installed.KafkaPython), MemberData(nameof(EveryWay)), Trait("Tier", "Full")]
+    [InstalledTheory(Installed.KafkaPython), MemberData(nameof(EveryWay)), Trait("Tier", "Nightly")]
     public async Task Kafka_python_writes_and_reads(string mechanism, string listener) =>
         Assert.Equal("abc", await Installed.RunPython(Python, cluster.AddressOf(listener),
             await cluster.NewTopicAsync(), mechanism, SecretOf(mechanism), CaOf(listener)));
 
     /// <summary>Its tokens are bare, so all that it can learn is that the connection has closed.</summary>
-    [InstalledFact(Installed.KafkaPython), Trait("Tier", "Full")]
+    [InstalledFact(Installed.KafkaPython), Trait("Tier", "Nightly")]
     public async Task Kafka_python_gives_up_with_a_wrong_password() =>
         Assert.Equal("NoBrokersAvailable\n", await Installed.RunPython("""
             import sys, kafka
@@ -79,12 +79,12 @@ public sealed class RealClients(SaslCluster cluster)
                 print(type(error).__name__)
             """, cluster.AddressOf("SASL")));
 
-    [InstalledTheory(Installed.Kafkajs), MemberData(nameof(EveryWay)), Trait("Tier", "Full")]
+    [InstalledTheory(Installed.Kafkajs), MemberData(nameof(EveryWay)), Trait("Tier", "Nightly")]
     public async Task Kafkajs_writes_and_reads(string mechanism, string listener) =>
         Assert.Equal("abc", await KafkajsAsync(mechanism, listener, SecretOf(mechanism)));
 
     /// <summary>It renews a login that has less than 10 s left, which here is before every request.</summary>
-    [InstalledFact(Installed.Kafkajs), Trait("Tier", "Full")]
+    [InstalledFact(Installed.Kafkajs), Trait("Tier", "Nightly")]
     public async Task Kafkajs_renews_its_login_and_reports_a_wrong_password()
     {
         cluster.Handshakes.Reset();
@@ -123,7 +123,7 @@ public sealed class RealClients(SaslCluster cluster)
         Assert.Contains(reason, (await reported.Task.WaitAsync(Limit)).Reason);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Confluent_Kafka_renews_its_login_on_the_same_connection()
     {
         var topic = await cluster.NewTopicAsync();

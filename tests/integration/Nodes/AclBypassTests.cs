@@ -12,7 +12,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Integration.Nodes;
 
 /// <summary>The ordinary user alice has valid credentials for every port, and no ACL.</summary>
-[Trait("Rule", "CTRL-NODE-5"), Trait("Rule", "CTRL-NODE-6"), Trait("Tier", "Full")]
+[Trait("Rule", "CTRL-NODE-5"), Trait("Rule", "CTRL-NODE-6"), Trait("Tier", "Nightly")]
 public sealed class AclBypassTests : IAsyncLifetime
 {
     private const int Broker = 7, Alice = 9;

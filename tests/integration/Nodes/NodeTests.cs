@@ -9,7 +9,7 @@ using static Reference.Integration.Nodes.NodeFiles;
 namespace Reference.Integration.Nodes;
 
 /// <summary>Runs files that are written for KRaft as real processes, with Kafka's names for our commands.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class NodeTests : IAsyncLifetime
 {
     private const string Both = "broker,controller";

@@ -4,7 +4,7 @@ using Reference.Integration.Operating;
 
 namespace Reference.Integration.Nodes;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class ReadinessLinesTests
 {
     [Fact]

@@ -10,7 +10,7 @@ using static Reference.Integration.Ensemble.DataDirState;
 namespace Reference.Integration.Nodes;
 
 /// <summary>Tests controllers that have each run standalone, and are then configured as one quorum.</summary>
-[Trait("Rule", "ZAB-ID-3"), Trait("Tier", "Full")]
+[Trait("Rule", "ZAB-ID-3"), Trait("Tier", "Nightly")]
 public sealed class StandaloneControllerTests : IAsyncLifetime
 {
     private static readonly int[] All = [1, 2, 3];

@@ -10,7 +10,7 @@ using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 namespace Reference.Integration.Operating;
 
 /// <summary>Runs the commands of docs/run/backups.md.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class BackupDocsTests : IAsyncLifetime
 {
     private const int Tar = 0, Rsync = 1, Restore = 2, Election = 4, Before = 50;

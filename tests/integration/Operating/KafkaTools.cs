@@ -10,7 +10,7 @@ namespace Reference.Integration.Operating;
 
 /// <summary>Runs the commands that have the options of Kafka's tools.
 /// Input and output are Latin-1, so that each character stands for one byte.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBrokerFixture>
 {
     [Fact]

@@ -6,7 +6,7 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<LocalClusterFixture>
 {
     private const string Topics = "kafka_server_brokertopicmetrics_", Replicas = "kafka_server_replicamanager_";

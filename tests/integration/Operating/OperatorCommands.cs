@@ -13,7 +13,7 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
 
     private string Reset => $"groups --reset-offsets --group {_name}";
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task Offsets_are_reset_only_with_execute_and_stay_within_the_log()
     {
         await Cluster.Run($"produce --topic {_name}", Operator.Lines(100));
@@ -35,7 +35,7 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
         Assert.DoesNotContain($"{_name}\n", await Cluster.Run("groups --list"));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_group_with_members_is_described_but_neither_reset_nor_deleted()
     {
         await Cluster.Run($"produce --topic {_name}", "hello\n");
@@ -49,7 +49,7 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
         await AssertRefused($"groups --delete --group {_name}", 1, "has active members");
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task The_live_view_tells_what_has_happened()
     {
         await using var watch = new BackgroundProcess(ClusterProcess.OwnProgram,
@@ -71,11 +71,11 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
         Assert.DoesNotContain("plan-", await Cluster.Run("topics --list"));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_sweep_without_numbers_measures_no_costs() =>
         Assert.DoesNotContain("open files", await Cluster.Run("plan --throughput 1KB --seconds 0.1 --sweep"));
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("groups", 2, "exactly one of --list")]
     [InlineData("groups --delete", 2, "--group and --all-groups")]
     [InlineData("groups --delete --all-groups --topic t", 2, "--topic works only with --reset-offsets")]

@@ -9,7 +9,7 @@ using Reference.Testing;
 namespace Reference.Integration.Operating;
 
 /// <summary>Runs the command <c>reassign</c>. A throttle of one byte a second keeps a move under way.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class Reassigning : IDisposable
 {
     /// <summary>More than a throttled follower gets before its first pause.</summary>

@@ -9,7 +9,7 @@ namespace Reference.Integration.Operating;
 
 /// <summary>Runs <c>users</c>, <c>acls</c> and the other client commands against a broker that demands logins and
 /// enforces ACLs. Each password begins with <see cref="Secret"/>, which no command may print.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class SecuredCommands : ConfiguredCluster
 {
     private const string Secret = "s3cret", Module = "org.apache.kafka.common.security.";

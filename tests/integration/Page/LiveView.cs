@@ -10,7 +10,7 @@ using Reference.Worlds.Live;
 
 namespace Reference.Integration.Page;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixture>, IDisposable
 {
     private readonly TemporaryFolder _folder = new();

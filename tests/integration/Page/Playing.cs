@@ -7,7 +7,7 @@ using Reference.Worlds.Stories;
 
 namespace Reference.Integration.Page;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string AtRisk = "A committed transaction can be lost.", Lost = "A committed transaction is lost.";

@@ -5,7 +5,7 @@ using Reference.Worlds.Stories;
 
 namespace Reference.Integration.Page;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string CollidingLabels = """

@@ -5,7 +5,7 @@ using Reference.Integration.Operating;
 
 namespace Reference.Integration.Scripted;
 
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class DaemonTests : IAsyncLifetime
 {
     private readonly NodeFiles _nodes = new();

@@ -14,7 +14,7 @@ using static Reference.Integration.Operating.Commanded;
 namespace Reference.Integration.Scripted;
 
 /// <summary>Runs the program under the names of other projects' tools, as health checks and scripts do.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBrokerFixture>
 {
     private string Server => $"--bootstrap-server {broker.Bootstrap}";

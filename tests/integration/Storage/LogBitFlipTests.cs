@@ -50,7 +50,7 @@ public sealed class LogBitFlipTests
         WhileRunning,
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData(DamageTime.AfterCleanStop), InlineData(DamageTime.AfterKill), InlineData(DamageTime.WhileRunning)]
     public void Flipping_the_lowest_bit_of_any_byte_is_harmless_or_reported_with_the_file_name(DamageTime moment) =>
         Check(moment, 1);

@@ -11,7 +11,7 @@ namespace Reference.Integration.Storage;
 
 /// <summary>Flips each bit of a server's identity and membership files. Startup must behave as without the damage, or
 /// report the file by name.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class MetadataBitFlipTests
 {
     private static readonly IClock Clock = SystemClock.Instance;

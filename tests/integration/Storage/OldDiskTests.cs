@@ -34,7 +34,7 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.Empty(Directory.GetFiles(Folder.Path, "*.set-aside", SearchOption.AllDirectories));
     }
 
-    [Fact, Trait("Rule", "CTRL-REBOOT-5"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "CTRL-REBOOT-5"), Trait("Tier", "Nightly")]
     public async Task After_a_power_failure_of_all_brokers_two_of_three_serve_all_records()
     {
         var first = await StartAll(1, 2, 3);
@@ -55,7 +55,7 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.DoesNotContain(_warnings, line => line.Contains("leads with what it has"));
     }
 
-    [Fact, Trait("Rule", "CTRL-LEAD-13"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "CTRL-LEAD-13"), Trait("Tier", "Nightly")]
     public async Task With_two_replicas_the_better_log_takes_over_from_an_old_disk_that_has_led_alone()
     {
         var first = await StartAll(1, 2);
@@ -104,7 +104,7 @@ public sealed class OldDiskTests : ConfiguredCluster
         Assert.Equal(3, Enumerable.Range(1, 3).Count(id => SegmentOf(id).SequenceEqual(SegmentOf(2))));
     }
 
-    [Fact, Trait("Rule", "CTRL-LEAD-11"), Trait("Rule", "REPL-TRUNC-7"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "CTRL-LEAD-11"), Trait("Rule", "REPL-TRUNC-7"), Trait("Tier", "Nightly")]
     public async Task Committed_records_that_an_unclean_election_gives_up_stay_in_a_file_that_dump_log_reads()
     {
         var first = await StartAll(1, 2);

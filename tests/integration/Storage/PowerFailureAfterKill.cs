@@ -37,7 +37,7 @@ public sealed class PowerFailureAfterKill
         restart: machine => OpenLog(machine),
         check: machine => Assert.Equal(Records, OpenLog(machine).EndOffset));
 
-    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Tier", "Nightly")]
     public Task Truncated_records_never_return_under_a_later_leader_epoch() => SweepAsync(async machine =>
         {
             var (folders, _) = await FillAsync(machine);
@@ -50,7 +50,7 @@ public sealed class PowerFailureAfterKill
             Assert.InRange(log.EndOffset, 1, log.Epochs.Last == 4 ? 1 : Records);
         });
 
-    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-COMPACT-5"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-COMPACT-5"), Trait("Tier", "Nightly")]
     public Task An_interrupted_compaction_keeps_a_record_that_is_the_latest_of_its_key() => SweepAsync(async machine =>
         {
             var (_, log) = await FillAsync(machine);
@@ -62,7 +62,7 @@ public sealed class PowerFailureAfterKill
         restart: machine => OpenLog(machine),
         check: machine => Assert.Equal(3, new RecordBatch(LogOnDisk.ReadAll(OpenLog(machine), from: 3)).BaseOffset));
 
-    [Fact, Trait("Rule", "ZAB-DISK-7"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "ZAB-DISK-7"), Trait("Tier", "Nightly")]
     public Task A_ZooKeeper_server_can_still_vote_after_an_interrupted_transaction_log_roll() =>
         SweepAsync(async machine =>
             {

@@ -141,7 +141,7 @@ public sealed class FaultSearchTests
         Assert.Equal(3, instances);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public async Task A_run_that_hangs_is_cancelled_and_is_a_finding()
     {
         var found = await Assert.ThrowsAsync<FaultSearchException>(() => TestCluster.SearchFaultsAsync(

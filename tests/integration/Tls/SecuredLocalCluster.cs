@@ -31,7 +31,7 @@ public sealed class SecuredLocalCluster : IDisposable
         Assert.Contains("add --secure", plain.StandardError);
     }
 
-    [InstalledFact(Installed.Kcat, Installed.ZkCli), Trait("Tier", "Full"), Trait("Advisory", "CVE-2026-24308")]
+    [InstalledFact(Installed.Kcat, Installed.ZkCli), Trait("Tier", "Nightly"), Trait("Advisory", "CVE-2026-24308")]
     public Task The_printed_settings_work_as_they_are() =>
         ServesAsync(ClusterProcess.OwnProgram, _folder.At("dé ta"), withZkCli: true);
 

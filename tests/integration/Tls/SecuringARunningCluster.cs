@@ -14,7 +14,7 @@ using Reference.Testing;
 namespace Reference.Integration.Tls;
 
 /// <summary>Follows the steps of <c>docs/run/securing.md</c>, with the lines that the page shows.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposable
 {
     private const int MovesClients = 4, ProtectsZnodes = 5;

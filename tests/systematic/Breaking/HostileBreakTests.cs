@@ -9,7 +9,7 @@ namespace Reference.Systematic.Breaking;
 /// even of those that <c>break</c> misses.</summary>
 public class HostileBreakTests
 {
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("spec-replica"), InlineData("spec-controller"), InlineData("spec-registrar")]
     [InlineData("spec-group-coordinator"), InlineData("spec-group-consumer"), InlineData("spec-transactions")]
     public void A_wrong_form_of_each_rule_is_noticed(string name)

@@ -53,7 +53,7 @@ public class ExploredWorldTests
         A_small_world_has_its_published_number_of_states(name);
 
     /// <summary>The command <c>states</c> explores the rest of these worlds.</summary>
-    [Theory, MemberData(nameof(Between), Medium, long.MaxValue), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Between), Medium, long.MaxValue), Trait("Tier", "Nightly")]
     public void The_first_states_of_a_large_world_break_no_invariant(string name) =>
         Assert.InRange(Explore(name, new(MaxStates: Beginning)).States, Beginning, long.MaxValue);
 

@@ -6,7 +6,7 @@ namespace Reference.Systematic.Coyote;
 /// <summary>Runs <c>tests/schedules</c>, which tests the exhaustive search on generated programs.</summary>
 public class GeneratedProgramTests
 {
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public Task The_exhaustive_search_finds_every_outcome_of_30_generated_programs() =>
         AssertNoDifference(1, count: 30);
 

@@ -11,7 +11,7 @@ public class HostTests
     private static ScheduleTotals Search(HostSetup setup, string strategy, int schedules) =>
         ClusterScenarioTests.Search(new(setup.Name) { Setup = setup }, strategy, schedules);
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("hosts", "random", 50)]
     [InlineData("hosts-disk", "random", 120)]
     [InlineData("hosts-disk", "fair-pct", 50)]

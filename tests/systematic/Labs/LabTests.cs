@@ -20,7 +20,7 @@ public sealed class LabTests
         Assert.StartsWith("Hint 4 of 4", handout.Hint(4));
     }
 
-    [Theory, MemberData(nameof(Names)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Names)), Trait("Tier", "Nightly")]
     public void Two_different_solutions_pass(string lab) => Assert.All(["ours", "other"], variant =>
     {
         var grade = Lab.Grade(Solution(lab, variant));

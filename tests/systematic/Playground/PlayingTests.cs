@@ -18,7 +18,7 @@ public class PlayingTests
     private static PlayedRun StartRun => new(First(Lessons.OnHomePage.Bug).After(Lessons.OnHomePage.Moves));
 
     [Theory, MemberData(nameof(Worlds))]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void No_choices_of_a_reader_break_the_correct_rules(string world)
     {
         var (first, draws) = (Moment.First(new Scenario(world).Stage()), new Draws(1));

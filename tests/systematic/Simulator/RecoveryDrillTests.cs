@@ -27,7 +27,7 @@ public class RecoveryDrillTests
         Assert.Empty(new[] { "LOG-DIR-9", "LIMIT-DISK-11", "LIMIT-DISK-12", "CTRL-DISK-4" }.Except(runs[0].Covered));
     }
 
-    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-VOTE-6")]
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-VOTE-6")]
     public void An_ensemble_of_several_voters_recovers_from_hot_backups() => Assert.Empty(Correct.RunAll(Plans(seed: 1)
         .Where(plan => plan.Mix!.Shape != ClusterShape.OneEnsembleServer).Take(4)
         .Select(plan => plan with { Disasters = [DisasterKind.RestoreHotBackup] }))[^1].Findings);

@@ -96,12 +96,12 @@ public class ServerIoPropertiesTests
             Mix = new(FaultFocus.Ensemble, 0, ZnodeMs: 40, SnapCount: 10, 0) { Nodes = RoleLayout.Combined },
         }));
 
-    [Fact, Trait("Rule", "CTRL-CONFIG-3"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "CTRL-CONFIG-3"), Trait("Tier", "Nightly")]
     public void Simulate_detects_a_lost_update_between_concurrent_IncrementalAlterConfigs() => Assert.Contains(
         "was acknowledged, but is gone",
         FirstFinding(PlanWith(ClientKinds.DisruptiveAdmin, "lost-setting") with { Minutes = 1 }));
 
-    [Theory, Trait("Rule", "CTRL-REACH-10"), Trait("Tier", "Full"), InlineData(4), InlineData(5), InlineData(6)]
+    [Theory, Trait("Rule", "CTRL-REACH-10"), Trait("Tier", "Nightly"), InlineData(4), InlineData(5), InlineData(6)]
     public void Writes_resume_although_a_combined_node_has_a_wrong_MTU(int machine) =>
         Assert.Empty(Correct.Run(WrongMtu(machine, bug: null)).Findings);
 

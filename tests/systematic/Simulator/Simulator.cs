@@ -100,7 +100,7 @@ public class SimulatorTests
             by => Assert.Contains(runs, r => r.Covered.Contains($"catch-up by {by}")));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void Calls_that_hang_crawl_fail_or_end_their_process_break_no_promise_and_repeat_exactly()
     {
         var plans = Plan.Draw(seed: 1, minutes: 1000).Where(plan =>

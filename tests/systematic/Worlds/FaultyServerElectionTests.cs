@@ -79,7 +79,7 @@ public class FaultyServerElectionTests
         BrokenBy(s => new IgnoresZxids(s),
             new(DegradedEnsembleWorld.Size, 0, 0, 3), Sick(0, Symptom.Dead), new(DegradedEnsembleWorld.Lag, 2, 0, 1)));
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void Ensemble_writes_resume_despite_partially_failed_servers() =>
         Assert.Null(Search(s => new(s), runs: 100).Found);
 

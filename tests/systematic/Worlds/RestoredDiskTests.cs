@@ -6,7 +6,7 @@ namespace Reference.Systematic.Worlds;
 
 public class RestoredDiskTests
 {
-    [Theory, InlineData(2), InlineData(3), InlineData(5), Trait("Tier", "Full")]
+    [Theory, InlineData(2), InlineData(3), InlineData(5), Trait("Tier", "Nightly")]
     [Trait("Rule", "ZAB-VOTE-5"), Trait("Rule", "ZAB-VOTE-6")]
     public void Random_runs_in_which_one_voter_is_restored_break_no_invariant(int voters)
     {

@@ -72,7 +72,7 @@ public class WorldTests
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void An_ensemble_elects_a_leader_and_commits_under_Coyote()
     {
         ulong reached = 0;

@@ -8,7 +8,7 @@ namespace Reference.Integration.ZooKeeper.Security;
 
 /// <summary>Tests that kazoo and zkCli, unmodified, log in to our server and to Apache's with the same
 /// results.</summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Nightly")]
 public sealed class SecuredClientsTests : IAsyncLifetime
 {
     private const string PureSasl = "/usr/lib/python3/dist-packages/puresasl/client.py";
