@@ -13,7 +13,7 @@ jobs:
   nightly-tier:
     runs-on: ubuntu-latest
     container: debian:12 # .ci/run installs Debian's packages
-    timeout-minutes: 120
+    timeout-minutes: 300
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libatomic1 libicu72
       - uses: actions/checkout@v6
