@@ -71,8 +71,7 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             TransactionVersion = marker.EndsEarlierEpoch ? VersionThatRaisesEpochs : default,
             Topics = topics,
             Retries = marker.Fence?.Retries ?? 0,
-            LeaderEpochs = marker.EndsEarlierEpoch ? null
-                : [.. PartitionsIn(topics).Select(p => _named.For(p, view.Topics[p.Topic][p.Partition].LeaderEpoch))],
+            LeaderEpochs = marker.EndsEarlierEpoch ? null : [.. PartitionsIn(topics).Select(EpochOf)],
         };
         var request = new WriteTxnMarkersRequest { Markers = [sent] };
         var response = leader == cluster.Self.Value
@@ -80,8 +79,12 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             : await peers.AskAsync(leader, to => to.Send(Apis.WriteTxnMarkers, request)).ConfigureAwait(false);
         var errors = PartitionErrors.ByPartition(response?.Markers.SelectMany(m => m.Topics) ?? []);
         await Task.WhenAll([.. PartitionsIn(topics).Zip(sent.LeaderEpochs ?? [],
-            (p, named) => PrepareRetryAsync(p, named, ErrorOf(p)))]).ConfigureAwait(false);
+            (p, named) => PrepareRetryAsync(p, IdOf(p), named, ErrorOf(p)))]).ConfigureAwait(false);
         return [.. partitions.Select(p => (p, ResultOf(ErrorOf(p))))];
+
+        Guid IdOf(PartitionId partition) => view.IdOf(partition.Topic);
+
+        int EpochOf(PartitionId p) => _named.For(p, IdOf(p), view.Topics[p.Topic][p.Partition].LeaderEpoch);
 
         ErrorCode ErrorOf(PartitionId partition) => errors.GetValueOrDefault(partition, ErrorCode.RequestTimedOut);
     }
@@ -89,13 +92,13 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
     /// <summary>This broker may be cut off from the controller, and its retries need the current leader epoch.
     /// </summary>
     [Rule("TXN-MARK-3")]
-    private async Task PrepareRetryAsync(PartitionId partition, int named, ErrorCode error)
+    private async Task PrepareRetryAsync(PartitionId partition, Guid topic, int named, ErrorCode error)
     {
         var current = error == ErrorCode.FencedLeaderEpoch
             ? await groups.Partitions.Remote.LearnLeaderAsync(partition).ConfigureAwait(false)
             : null;
         if (error == ErrorCode.None || current < named) _named.Forget(partition, named);
-        else _named.NoteFailure(partition, named);
+        else _named.NoteFailure(partition, topic, named);
     }
 
     private static MarkerResult ResultOf(ErrorCode error) =>

@@ -9,17 +9,18 @@ namespace Reference.Broker.Transactions;
 [Rule("TXN-MARK-3")]
 internal sealed class NamedEpochs
 {
-    private readonly ConcurrentDictionary<PartitionId, int> _failed = [];
+    private readonly ConcurrentDictionary<PartitionId, (Guid Topic, int Epoch)> _failed = [];
 
-    public int For(PartitionId partition, int known) => Math.Max(known, _failed.GetValueOrDefault(partition, known));
+    public int For(PartitionId partition, Guid topic, int known) =>
+        _failed.TryGetValue(partition, out var failed) && failed.Topic == topic ? Math.Max(known, failed.Epoch) : known;
 
-    public void NoteFailure(PartitionId partition, int named) =>
-        _failed.AddOrUpdate(partition, named, (_, earlier) => Math.Max(earlier, named));
+    public void NoteFailure(PartitionId partition, Guid topic, int named) => _failed.AddOrUpdate(partition,
+        (topic, named), (_, earlier) => (topic, earlier.Topic == topic ? Math.Max(earlier.Epoch, named) : named));
 
     /// <summary>No earlier leader can commit a marker any more, or the partition has begun its epochs anew.</summary>
     public void Forget(PartitionId partition, int named)
     {
-        if (_failed.TryGetValue(partition, out var failed) && failed <= named)
+        if (_failed.TryGetValue(partition, out var failed) && failed.Epoch <= named)
             _failed.TryRemove(new(partition, failed));
     }
 }

@@ -25,6 +25,8 @@ internal sealed class TransactionPartition(
     /// <summary>The latest term of which a record is committed.</summary>
     private int _committedIn = -1;
 
+    private int _warnedIn = -1;
+
     public TransactionsState State => core.State;
 
     public int Epoch => State.Epoch;
@@ -121,10 +123,19 @@ internal sealed class TransactionPartition(
     [Rule("TXN-LOAD-3")]
     private void CommitThenMark(WriteMarkers e) => AppendNothing(e.Marker.CoordinatorEpoch, error =>
     {
-        if (error == ErrorCode.None) RunMarkers(e);
-        else
-            foreach (var partition in e.Partitions)
-                Take(new MarkerAnswered(e.Marker.CoordinatorEpoch, e.Id, partition, MarkerResult.Failed));
+        var epoch = e.Marker.CoordinatorEpoch;
+        if (error == ErrorCode.None)
+        {
+            RunMarkers(e);
+            return;
+        }
+        if (_warnedIn < epoch && ErrorOf(error) == TransactionError.NotAvailable)
+        {
+            _warnedIn = epoch;
+            _loop.Log.LogWarning("{Log} takes no write ({Error}). Until it does, the transaction of {Id} gets no "
+                + "markers, and read_committed consumers wait for it", _id, error, e.Id);
+        }
+        foreach (var partition in e.Partitions) Take(new MarkerAnswered(epoch, e.Id, partition, MarkerResult.Failed));
     });
 
     private static TransactionError ErrorOf(ErrorCode error) => error switch

@@ -65,7 +65,7 @@ internal sealed partial class OneReplicaWorld
             _agrees = isUndefined || log.LastEpoch == end.Epoch;
         }
         else if (input is FetchAnswered { FirstGap: < long.MaxValue, Lost: var lost } gap
-            && effects.Any(effect => effect is TruncateFully) && gap.LogStart < old.End)
+            && effects.Any(effect => effect is TruncateFully))
             Require("REPL-TRUNC-7", "a follower that copies anew first sets aside what its leader has lost",
                 Enumerable.Range(0, (int)old.End).Where(at => at >= old.Start).All(at =>
                     (at >= gap.LogStart && at >= lost.From && at < lost.Below)

@@ -118,6 +118,7 @@ internal sealed partial class OneReplicaWorld
                 _ => (ReplicaError?)null,
             };
             if (error is null) continue;
+            if (error == ReplicaError.None && isOutdated && !held[0].RaisesEpoch) error = ReplicaError.NotLeader;
             (_questions, _held) = (_questions.Remove((question, isOutdated)), _held.RemoveRange(held));
             if (error != ReplicaError.None) foreach (var one in held) CheckRefusal(one, effects, (error.Value, true));
             else if (isOutdated) foreach (var one in held) Hold(one, effects);

@@ -43,7 +43,7 @@ public sealed partial record Reply(long Token, TransactionError Error, ProducerI
 {
     /// <summary>Whether the host must first confirm that the term hasn't ended, and otherwise respond with an error.
     /// </summary>
-    internal bool NeedsConfirmation { get; init; }
+    public bool NeedsConfirmation { get; init; }
 }
 
 /// <summary>

@@ -163,6 +163,7 @@ public sealed class ReturningReplicas : IAsyncLifetime
         Assert.Equal(KeysOf(leader), KeysOf(3));
         Assert.Equal(["key 2", "key 3"], KeysSetAsideBy(3));
         Assert.Empty(SetAsideBy(2));
+        Assert.All(Replicas, id => Assert.Equal(new(2, 6), _all.Brokers[id].ReadInLoop(T0, p => p.Log.Gaps.Lost)));
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-7")]
