@@ -46,9 +46,12 @@ public sealed partial class HostedPartition
         }
     }
 
-    private static ReplicaInput AsStorageError(ReplicaInput response) => response is FetchAnswered fetched
-        ? fetched with { Error = ReplicaError.StorageError }
-        : (EpochEndAnswered)response with { Error = ReplicaError.StorageError };
+    private static ReplicaInput AsStorageError(ReplicaInput response) => response switch
+    {
+        FetchAnswered i => new FetchAnswered(i.LeaderEpoch, i.Offset, ReplicaError.StorageError, -1, -1, []),
+        EpochEndAnswered i => new EpochEndAnswered(i.LeaderEpoch, i.Asked, ReplicaError.StorageError, i.End),
+        _ => throw new ArgumentException("only a leader's response sets records aside", nameof(response)),
+    };
 
     private void HoldFetch()
     {

@@ -47,7 +47,7 @@ public class LateMarkerGuardsTests
     [Fact]
     public void The_model_refuses_a_leader_that_trusts_a_verification_from_before_a_marker()
     {
-        var verifying = Marked.After(Batch);
+        var verifying = Marked.After(Batch with { RaisesEpoch = true });
         var overtaken = verifying.After(Marker(2, 5, 3, 2));
         TransactionVerified answer = new(Batch.Token, ReplicaError.None);
         var asksAgain = overtaken.Take(answer);

@@ -102,7 +102,7 @@ public class ReplicaTransactionsTests
         var verified = asks.State.After(new TransactionVerified(1, ReplicaError.None));
         Assert.Equal(end, verified.Log.End);
         Assert.Equal(sequence == 1, verified.Take(Write(2, sequence + 1)).Effects.Any(effect => effect is Append));
-        Assert.Equal([new VerifyTransaction(1, Producer, 0)],
+        Assert.Equal([new AnswerProduce(1, ReplicaError.NotLeader, -1)],
             asks.State.After(Marker(2)).Take(new TransactionVerified(1, ReplicaError.None)).Effects.ToArray());
     }
 
@@ -113,7 +113,7 @@ public class ReplicaTransactionsTests
         var asking = InTransaction().After(Write(2, 0, epoch: 1));
 
         Assert.Equal([new AnswerProduce(2, ReplicaError.NotLeader, -1)], asking.Take(confirmed).Effects.ToArray());
-        Assert.Equal(8, asking.After(Marker(3), confirmed, confirmed).Log.End);
+        Assert.Equal(8, asking.After(Marker(3), confirmed, Write(2, 0, epoch: 1), confirmed).Log.End);
     }
 
     [Theory, Trait("Rule", "REPL-TXN-11")]
