@@ -13,7 +13,7 @@ public sealed class StoredDataTests
     public void The_last_release_is_recorded() =>
         Assert.Contains(Recording.NameOf(ReleasedBuild.LastCommit), Recording.Releases);
 
-    [Theory, MemberData(nameof(Recordings)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Recordings)), Trait("Tier", "Nightly")]
     public async Task The_data_of_a_release_opens_whole(string release, string end)
     {
         using var recording = await Recording.UnpackAsync(release);

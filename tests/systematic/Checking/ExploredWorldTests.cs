@@ -40,7 +40,7 @@ public class ExploredWorldTests
     [Theory, MemberData(nameof(Between), 0L, Small)]
     public void A_small_world_has_its_published_number_of_states(string name) => Assert.True(FixpointOf(name).Fixpoint);
 
-    [Theory, MemberData(nameof(Between), Small, Medium), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Between), Small, Medium), Trait("Tier", "Nightly")]
     [InlineData("full-1")]
     public void A_larger_world_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);

@@ -24,7 +24,7 @@ public class SimulatedNodeTests
         Assert.Empty(
             SimulatorTests.Correct.Run(Plans.First(p => p.Mix!.HasOperator && $"{p.Mix.Nodes}" == nodes)).Findings);
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void Writes_may_pause_while_one_of_three_voters_is_frozen_and_another_has_lost_its_disk()
     {
         var plan = Plans.First(plan => !plan.HasTwoLogDirs
@@ -36,7 +36,7 @@ public class SimulatedNodeTests
             .Findings);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void A_simulation_of_secured_nodes_is_deterministic()
     {
         var plan = Plans.First(plan =>

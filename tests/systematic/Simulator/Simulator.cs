@@ -84,7 +84,7 @@ public class SimulatorTests
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [newDisk, silentLeader])).Findings);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     [Trait("Rule", "CTRL-REG-9"), Trait("Rule", "ZAB-LINK-2"), Trait("Rule", "REPL-FETCH-7")]
     public void Each_writer_goes_on_beside_half_dead_servers() =>
         Assert.Empty(Correct.Run(Plan.Draw(seed: 1, minutes: 30).First(plan => plan.Mix?.Focus == FaultFocus.HalfDead))
@@ -124,7 +124,7 @@ public class SimulatorTests
     public void A_call_to_a_disk_or_a_link_is_a_place_for_faults(string name) =>
         Assert.Single(Correct.Places, place => place.Name == name);
 
-    [Fact, Trait("Tier", "Full"), Trait("Rule", "LIMIT-DISK-8")]
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "LIMIT-DISK-8")]
     public void Writes_that_stay_behind_in_a_slow_move_are_found() => Assert.Contains("a stalled log directory",
         FirstFinding(new(1, 1, BrokersFlush: false,
             [.. Enumerable.Range(0, 5).Select(i => new Fault(10_000 * i, 8000, FaultKind.SlowMove, 4 + i % 3))])
@@ -164,7 +164,7 @@ public class SimulatorTests
         Assert.Contains("a power failure would leave", string.Concat(Timeline.Of(failed, withLogs: false)));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void A_lost_wake_up_is_found_and_shrunk_to_a_run_without_faults()
     {
         var plan = new Plan(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)]) { Bug = "lost-wake-up" };
@@ -174,7 +174,7 @@ public class SimulatorTests
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void Misbehaving_clients_and_many_faults_break_no_promise()
     {
         var run = Correct.Run(Plan.Draw(seed: 1, minutes: 1).Single());
