@@ -9,7 +9,7 @@ public sealed class NamedEpochsTests
     private static readonly Guid Id = Guid.AllBitsSet;
 
     [Fact, Trait("Rule", "TXN-MARK-3")]
-    public void A_retry_names_the_epoch_of_a_failed_try_until_that_epoch_has_taken_a_marker()
+    public void A_WriteTxnMarkers_retry_keeps_the_highest_failed_leader_epoch_until_one_succeeds()
     {
         NamedEpochs named = new();
         named.NoteFailure(T0, Id, 4);

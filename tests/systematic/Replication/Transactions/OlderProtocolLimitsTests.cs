@@ -22,7 +22,7 @@ public sealed class OlderProtocolLimitsTests
     private bool IsOpen => _leader.Lead!.Producers!.States[Producer.Id].IsInTransaction;
 
     [Fact]
-    public void A_deposed_coordinator_acknowledges_the_commit_of_a_later_transaction_that_then_times_out()
+    public void EndTxn_at_a_deposed_coordinator_succeeds_although_the_transaction_then_aborts()
     {
         var committed = Record(TransactionPhase.CompleteCommit, []);
         Term deposed = new(0, committed), present = new(1, committed);
@@ -35,7 +35,7 @@ public sealed class OlderProtocolLimitsTests
     }
 
     [Fact]
-    public void A_deposed_coordinator_confirms_a_partition_that_the_next_commit_then_lacks()
+    public void AddPartitionsToTxn_at_a_deposed_coordinator_leaves_a_hanging_transaction()
     {
         var first = Record(TransactionPhase.Ongoing, [A]);
         Term deposed = new(0, first), present = new(1, first);
@@ -53,7 +53,7 @@ public sealed class OlderProtocolLimitsTests
     /// <summary>Only the third coordinator's replica has copied the completion, and the second one was replaced before
     /// that replica truncated it.</summary>
     [Fact]
-    public void A_coordinator_that_has_missed_a_completion_commits_a_part_of_the_next_transaction()
+    public void WriteTxnMarkers_of_a_coordinator_that_missed_CompleteCommit_ends_the_next_transaction()
     {
         Term first = new(0, Record(TransactionPhase.Ongoing, [A]));
         Assert.True(Appends(Batch(0), first));
@@ -70,7 +70,7 @@ public sealed class OlderProtocolLimitsTests
     }
 
     [Fact]
-    public void A_try_that_names_a_later_leader_epoch_than_its_retry_commits_a_part_of_the_next_transaction()
+    public void A_late_WriteTxnMarkers_with_a_higher_leader_epoch_than_its_retry_ends_the_next_transaction()
     {
         Term only = new(0, Record(TransactionPhase.Ongoing, [A]));
         Assert.True(Appends(Batch(0), only));
